@@ -114,8 +114,10 @@ void Raft::Impl::AskForVotes(MessageType type, Term term, bool transfer) {
 
 void Raft::Impl::HandleVoteRequest(const Message& m) {
   bool pre = m.type == MessageType::kPreVote;
-  // A vote may be repeated; a new one is given once a term, and not against a leader that is known.
-  bool free_to_vote = vote_ == m.from || (!vote_ && !leader_) || (pre && m.term > term_);
+  // Once a term, and not against a leader that is known. Not again for the same candidate either:
+  // it asks once, unless its disk has lost the term, which it may have led already
+  // (docs/design/raft.md).
+  bool free_to_vote = (!vote_ && !leader_) || (pre && m.term > term_);
   bool up_to_date =
       m.log_term > log_.last_term() || (m.log_term == log_.last_term() && m.index >= log_.last());
   Message reply = Reply(m, pre ? MessageType::kPreVoteResponse : MessageType::kVoteResponse);

@@ -2,7 +2,8 @@
 //   add-nodes n [learners=k] [append-bytes=b] [inflight=m] [trimmed=i]
 //   campaign id | propose id text... | propose-bytes id n | read id context | transfer from to
 //   tick id n | tick-election id | heartbeat id
-//   process id | persist id [one] | report id | deliver [to=id] [drop=id] | stabilize [quiet]
+//   process id | persist id [one] | report id | deliver [to=id] [drop=id]
+//   stabilize [quiet] [elected=id] (only until that member has won)
 //   partition ids... | heal | crash id [kept=n] | restart id | unreachable from peer
 //   change id +new[@zone]... ^promoted... -removed... | config id | join id
 //   trim id index | install id from=member (a snapshot of that member's log base) | wanted id
@@ -300,6 +301,8 @@ class Script {
       }
       busy |= DeliverSome({}, {});
       if (!busy) break;
+      const auto elected = nodes_.find(MemberId(test_->GetUint("elected", 0)));
+      if (elected != nodes_.end() && elected->second->raft->role() == Role::kLeader) break;
     }
     if (test_->Has("quiet")) out_.str("");
   }
