@@ -1,12 +1,16 @@
 // The store's keys: its comparator is a total order over whatever bytes it is asked about, and
-// orders whole keys by user key, then the newest version first.
+// orders whole keys by user key, then the newest version first. Also the record of its state.
 #include "common/base/check.h"
 #include "common/testing/fuzz/fuzz.h"
 #include "storage-node/mvcc/key_format.h"
+#include "storage-node/mvcc/state_format.h"
 
 namespace borealis::testing {
 
 void FuzzOne(ByteView input) {
+  const auto state = mvcc::DecodeState(input);
+  BOREALIS_CHECK(!state.ok() || mvcc::EncodeState(*state) == input);
+  BOREALIS_CHECK(input.size() >= 5 || !mvcc::RecordOf(input));
   ByteReader in(input);
   Bytes keys[3];
   for (Bytes& key : keys) key = Bytes(in.Take(std::min<size_t>(in.U8() % 24, in.left())));
@@ -39,7 +43,7 @@ std::vector<Bytes> FuzzSeeds() {
     PutU8(&seed, static_cast<uint8_t>(key.size()));
     seed += key;
   }
-  return {seed + "1234567"};
+  return {seed + "1234567", mvcc::EncodeState({})};
 }
 
 }  // namespace borealis::testing

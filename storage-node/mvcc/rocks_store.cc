@@ -9,63 +9,22 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
-#include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
 #include <atomic>
 #include <mutex>
 
-#include "common/base/checksum.h"
 #include "common/env/process.h"
-#include "storage-node/mvcc/dead_ranges.h"
-#include "storage-node/mvcc/key_format.h"
-#include "storage-node/mvcc/large_records.h"
-#include "storage-node/mvcc/rocks_garbage.h"
-#include "storage-node/mvcc/rocks_log.h"
+#include "storage-node/mvcc/rocks_store_impl.h"
 
 namespace borealis::mvcc {
+namespace rocks {
 namespace {
 
 constexpr uint8_t kStoreFormat = 1;
-constexpr char kFormatKey[] = "format";  // u8 format, 16 bytes cluster id
-constexpr char kStateKey[] = "state";    // u64 index, version, horizon, verdict hash
-constexpr size_t kStateBytes = 32;
+constexpr char kFormatKey[] = "format";     // u8 format, 16 bytes cluster id
 constexpr char kRecordPrefix[] = "large/";  // then u32 BE record: u64 version
-// More steps than this to the next user key, and a seek is cheaper.
-constexpr int kStepsBeforeSeek = 8;
-// Scans leave out what was deleted below the horizon or, should somebody hold that back, so many
-// versions ago: reads that are a little older can do so too then.
-constexpr uint64_t kRecentVersions = 4096;
-
-ByteView View(const rocksdb::Slice& s) {
-  return {s.data(), s.size()};
-}
-rocksdb::Slice SliceOf(ByteView v) {
-  return {v.data(), v.size()};
-}
-
-Status Map(const rocksdb::Status& s, std::string_view what) {
-  if (s.ok()) return Status::Ok();
-  const std::string message = std::string(what) + ": " + s.ToString();
-  if (s.IsNoSpace()) return ResourceExhausted(message);
-  if (s.IsCorruption()) return Corruption(message);
-  if (s.IsNotFound()) return NotFound(message);
-  if (s.IsInvalidArgument()) return InvalidArgument(message);
-  return IoError(message);
-}
-
-// User key first, then stamp. The name is stored in every file; it names the format of keys.
-class KeyComparator final : public rocksdb::Comparator {
- public:
-  const char* Name() const override { return "borealis.mvcc.key.1"; }
-  int Compare(const rocksdb::Slice& a, const rocksdb::Slice& b) const override {
-    return CompareKeys(View(a), View(b));
-  }
-  // Shortening keys of index blocks would cut into stamps.
-  void FindShortestSeparator(std::string*, const rocksdb::Slice&) const override {}
-  void FindShortSuccessor(std::string*) const override {}
-};
 
 // The bloom filter's unit is the user key: one probe tells that no version of it is in a file.
 class UserKeyTransform final : public rocksdb::SliceTransform {
@@ -104,145 +63,17 @@ class ErrorListener final : public rocksdb::EventListener {
   std::atomic<bool> reported_{false};
 };
 
-Bytes EncodeState(const ApplyState& s) {
-  Bytes out;
-  PutU64(&out, s.index.value());
-  PutU64(&out, s.version.value());
-  PutU64(&out, s.horizon.value());
-  PutU64(&out, s.verdict_hash);
-  return out;
+}  // namespace
+
+Status Map(const rocksdb::Status& s, std::string_view what) {
+  if (s.ok()) return Status::Ok();
+  const std::string message = std::string(what) + ": " + s.ToString();
+  if (s.IsNoSpace()) return ResourceExhausted(message);
+  if (s.IsCorruption()) return Corruption(message);
+  if (s.IsNotFound()) return NotFound(message);
+  if (s.IsInvalidArgument()) return InvalidArgument(message);
+  return IoError(message);
 }
-
-Result<ApplyState> DecodeState(ByteView bytes) {
-  if (bytes.size() != kStateBytes) return Corruption("store: state has a wrong length");
-  ByteReader r(bytes);
-  ApplyState s;
-  s.index = LogIndex(r.U64());
-  s.version = Version(r.U64());
-  s.horizon = Version(r.U64());
-  s.verdict_hash = r.U64();
-  return s;
-}
-
-class RocksStore final : public Store {
- public:
-  explicit RocksStore(rocksdb::Env* env) : env_(env) {}
-  ~RocksStore() override {
-    if (db_ == nullptr) return;
-    // What compactions ask has to outlive them.
-    rocksdb::CancelAllBackgroundWork(db_.get(), /*wait=*/true);
-    opened_ = nullptr;
-    for (auto* handle : handles_) (void)db_->DestroyColumnFamilyHandle(handle);
-    (void)db_->Close();
-  }
-
-  Status Open(const Options& options);
-  Status Apply(const ApplyBatch& batch) override;
-  Status Flush() override;
-  Status Compact() override;
-  Result<std::optional<Bytes>> Get(ByteView key, Version version) const override;
-  Result<std::vector<std::optional<Bytes>>> MultiGet(const std::vector<ByteView>& keys,
-                                                     Version version,
-                                                     uint64_t bytes_max) const override;
-  Result<ScanPage> Scan(const ScanRequest& request) const override;
-  Result<Bytes> VerdictsOf(LogIndex index) const override;
-  Result<std::vector<StoredVerdicts>> VerdictsBetween(LogIndex begin, LogIndex end) const override;
-  Status TrimVerdicts(LogIndex index) override;
-  Result<Checkpoint> MakeCheckpoint(const std::string& directory) override;
-  Result<std::vector<CheckpointFile>> DataFiles() const override;
-  ApplyState applied() const override {
-    const std::lock_guard lock(mu_);
-    return applied_;
-  }
-  LogIndex flushed_index() const override {
-    const std::lock_guard lock(mu_);
-    return flushed_;
-  }
-  StoreStats stats() const override;
-
- private:
-  rocksdb::Options DbOptions(const Options& options);
-  std::vector<rocksdb::ColumnFamilyDescriptor> Families(const Options& options,
-                                                        const rocksdb::Options& db_options);
-  Status Identify(const Options& options);
-  Status LoadRecords();
-  Result<Checkpoint> Describe(const std::string& directory);
-  void OnBackgroundError(const Status& why);
-  Status CheckWritable() const {
-    return stopped_ ? IoError("the store has stopped after an error") : Status::Ok();
-  }
-  // As it would be after a crash now; none while the store is being opened.
-  Version FlushedHorizon() const;
-  // Adds the removal of deletes that are all that is left of their keys.
-  Status RemoveDeadDeletes(rocksdb::WriteBatch* writes);
-  Result<std::optional<Bytes>> GetAt(rocksdb::Iterator* it, ByteView key, Version version) const;
-  Status ScanForward(const ScanRequest& request, rocksdb::Iterator* it, DeadRun* dead,
-                     ScanPage* page) const;
-  Status ScanReverse(const ScanRequest& request, rocksdb::Iterator* it, ScanPage* page) const;
-  // Whether the iterator stands on a version of `user_key`; kUnsupported for a stamp of an unknown
-  // form.
-  static Result<bool> At(rocksdb::Iterator* it, ByteView user_key);
-  // The same without a check.
-  static bool IsOn(const rocksdb::Iterator& it, ByteView user_key) {
-    return it.Valid() && UserKeyOf(View(it.key())) == user_key;
-  }
-  // Whether the newest version of a key, which the iterator stands on, is a delete that all reads
-  // from `since` on see.
-  static bool IsDead(const rocksdb::Iterator& it, Version since, RecordReader* records);
-  // The row that a read at `version` sees, if the iterator stands where its versions begin. Moves
-  // on over those of large transactions that it does not see.
-  static Result<std::optional<ByteView>> ValueAt(rocksdb::Iterator* it, ByteView user_key,
-                                                 Version version, RecordReader* records);
-
-  // Call after the iterator was made: from then on nothing it needs can vanish, whatever a
-  // compaction drops; what was dropped before was at or below the horizon of that time, which is
-  // checked here.
-  Status CheckVersion(Version version) const { return CheckReadable(version, applied()); }
-  // For seeks and steps forward only: backward, filters in pieces hide rows (RocksDB before 9.5,
-  // its pull request 12872).
-  std::unique_ptr<rocksdb::Iterator> NewPointIterator() const {
-    rocksdb::ReadOptions read;
-    read.prefix_same_as_start = true;
-    return NewIterator(read, rows_);
-  }
-  std::unique_ptr<rocksdb::Iterator> NewScanIterator() const {
-    rocksdb::ReadOptions read;
-    read.total_order_seek = true;
-    return NewIterator(read, rows_);
-  }
-  // All iterators are made here. One that minds deletions of ranges skips the rest of a level when
-  // a table in it cannot be read, and its status stays ok: a scan without those rows (RocksDB
-  // before 8.7, its pull request 11782). Only verdicts are deleted by range, and who reads them
-  // knows from where on.
-  std::unique_ptr<rocksdb::Iterator> NewIterator(rocksdb::ReadOptions read,
-                                                 rocksdb::ColumnFamilyHandle* family) const {
-    read.ignore_range_deletions = true;
-    return std::unique_ptr<rocksdb::Iterator>(db_->NewIterator(read, family));
-  }
-
-  rocksdb::Env* const env_;  // null: the machine's
-  Options options_;
-  KeyComparator comparator_;
-  DeadDeletes deletes_;
-  LargeRecords records_;
-  mutable DeadRanges dead_;
-  std::shared_ptr<GarbageFilterFactory> garbage_ = std::make_shared<GarbageFilterFactory>(
-      [this] { return FlushedHorizon(); }, &records_, &deletes_);
-  std::atomic<rocksdb::DB*> opened_{nullptr};  // db_, once it may be asked
-  std::atomic<bool> stopped_{false};           // by an error in the background: no more writes
-  std::shared_ptr<rocksdb::Cache> cache_;
-  std::shared_ptr<RocksLog> log_;  // none over an Env that is not the machine's
-  std::unique_ptr<rocksdb::DB> db_;
-  std::vector<rocksdb::ColumnFamilyHandle*> handles_;
-  rocksdb::ColumnFamilyHandle* meta_ = nullptr;
-  rocksdb::ColumnFamilyHandle* rows_ = nullptr;
-  rocksdb::ColumnFamilyHandle* verdicts_ = nullptr;
-
-  mutable std::mutex mu_;
-  ApplyState applied_;  // guarded by mu_
-  LogIndex flushed_;    // guarded by mu_
-  LogIndex trimmed_;    // guarded by mu_; verdicts up to it were removed in this life
-};
 
 rocksdb::Options RocksStore::DbOptions(const Options& options) {
   rocksdb::Options db;
@@ -489,171 +320,6 @@ Status RocksStore::RemoveDeadDeletes(rocksdb::WriteBatch* writes) {
   return Status::Ok();
 }
 
-Result<bool> RocksStore::At(rocksdb::Iterator* it, ByteView user_key) {
-  if (!it->Valid()) {
-    RETURN_IF_ERROR(Map(it->status(), "read store"));
-    return false;
-  }
-  const ByteView key = View(it->key());
-  if (key.size() < kStampBytes) return Corruption("store: key without a stamp");
-  if (UserKeyOf(key) != user_key) return false;
-  if (FormOf(key) > kFormLargeTxn) return Unsupported("store: stamp of an unknown form");
-  return true;
-}
-
-bool RocksStore::IsDead(const rocksdb::Iterator& it, Version since, RecordReader* records) {
-  const ByteView key = View(it.key());
-  const ByteView value = View(it.value());
-  if (value.empty() || value[0] != static_cast<char>(ValueKind::kDelete)) return false;
-  if (FormOf(key) == kFormVersion) return VersionOf(key) <= since;
-  const LargeRecord record = FormOf(key) == kFormLargeTxn ? RecordOf(value) : LargeRecord();
-  return record && records->Sees(record, since);
-}
-
-Result<std::optional<ByteView>> RocksStore::ValueAt(rocksdb::Iterator* it, ByteView user_key,
-                                                    Version version, RecordReader* records) {
-  ByteView value;
-  auto kind = ValueKind::kPut;
-  while (true) {
-    ASSIGN_OR_RETURN(const bool found, At(it, user_key));
-    if (!found) return std::optional<ByteView>();
-    value = View(it->value());
-    if (value.empty()) return Corruption("store: value without a kind");
-    kind = static_cast<ValueKind>(value[0]);
-    if (FormOf(View(it->key())) == kFormVersion) break;
-    const LargeRecord record = RecordOf(value);
-    if (!record) return Corruption("store: a row of a large transaction without its record");
-    if (records->Sees(record, version)) {
-      value.remove_prefix(4);
-      break;
-    }
-    it->Next();
-  }
-  switch (kind) {
-    case ValueKind::kPut:
-      return std::optional<ByteView>(value.substr(1));
-    case ValueKind::kDelete:
-      return std::optional<ByteView>();
-  }
-  return Corruption("store: value of an unknown kind");
-}
-
-Result<std::optional<Bytes>> RocksStore::GetAt(rocksdb::Iterator* it, ByteView key,
-                                               Version version) const {
-  it->Seek(MakeKey(key, version));
-  RecordReader records(records_);
-  ASSIGN_OR_RETURN(const auto value, ValueAt(it, key, version, &records));
-  if (!value) return std::optional<Bytes>();
-  return std::optional<Bytes>(Bytes(*value));
-}
-
-Status RocksStore::ScanForward(const ScanRequest& request, rocksdb::Iterator* it, DeadRun* dead,
-                               ScanPage* page) const {
-  PageFiller filler(request, page);
-  RecordReader records(records_);
-  // The stamp of the greatest version sorts before all versions of a key.
-  const auto seek = [it](ByteView user_key) { it->Seek(MakeKey(user_key, Version(~uint64_t{0}))); };
-  const Bytes* beyond = dead->Skip(request.start);
-  seek(beyond != nullptr ? ByteView(*beyond) : request.start);
-  Bytes user_key;
-  const auto next = [&] {
-    filler.Step(it->value().size());
-    it->Next();
-  };
-  while (it->Valid()) {
-    if (it->key().size() < kStampBytes) return Corruption("store: key without a stamp");
-    user_key.assign(UserKeyOf(View(it->key())));
-    if (!request.end.empty() && user_key >= request.end) return Status::Ok();
-    dead->Reach(user_key);
-    if (!filler.Begin(user_key)) return Status::Ok();
-    if (!IsDead(*it, dead->since(), &records)) {
-      dead->End();
-    } else if (beyond = dead->Skip(user_key); beyond != nullptr) {
-      seek(*beyond);
-      continue;
-    } else {
-      dead->Walk(user_key);
-    }
-    for (int steps = 0; IsOn(*it, user_key) && VersionOf(View(it->key())) > request.version;) {
-      if (++steps <= kStepsBeforeSeek) {
-        next();
-      } else {
-        it->Seek(MakeKey(user_key, request.version));
-        break;
-      }
-    }
-    ASSIGN_OR_RETURN(const auto value, ValueAt(it, user_key, request.version, &records));
-    if (value && !filler.Add(user_key, *value)) return Status::Ok();
-    for (int steps = 0; IsOn(*it, user_key);) {
-      if (++steps <= kStepsBeforeSeek) {
-        next();
-      } else {
-        user_key.push_back('\0');  // the smallest greater user key
-        seek(user_key);
-        break;
-      }
-    }
-  }
-  return Map(it->status(), "scan store");
-}
-
-Status RocksStore::ScanReverse(const ScanRequest& request, rocksdb::Iterator* it,
-                               ScanPage* page) const {
-  PageFiller filler(request, page);
-  RecordReader records(records_);
-  const auto seek_before = [it](ByteView user_key) {
-    it->SeekForPrev(MakeKey(user_key, Version(~uint64_t{0})));
-    // A version with the greatest number would be that very key; versions never get there.
-  };
-  if (request.end.empty()) {
-    it->SeekToLast();
-  } else {
-    seek_before(request.end);
-  }
-  Bytes user_key;
-  while (it->Valid()) {
-    if (it->key().size() < kStampBytes) return Corruption("store: key without a stamp");
-    user_key.assign(UserKeyOf(View(it->key())));
-    if (user_key < request.start) return Status::Ok();
-    if (!filler.Begin(user_key)) return Status::Ok();
-    filler.Step(it->value().size());
-    // This is the key's oldest version. One that is newer than the read's hides the others, which
-    // are newer still; a large transaction's has its stamp's or a newer one.
-    if (VersionOf(View(it->key())) > request.version) {
-      for (int steps = 0; IsOn(*it, user_key) && steps < kStepsBeforeSeek; ++steps) it->Prev();
-      if (IsOn(*it, user_key)) seek_before(user_key);
-      continue;
-    }
-    it->Seek(MakeKey(user_key, request.version));
-    ASSIGN_OR_RETURN(const auto value, ValueAt(it, user_key, request.version, &records));
-    if (value && !filler.Add(user_key, *value)) return Status::Ok();
-    if (!value) {
-      if (auto dead = dead_.Find(user_key, request.version)) user_key = std::move(dead->start);
-    }
-    seek_before(user_key);
-  }
-  return Map(it->status(), "scan store");
-}
-
-Result<ScanPage> RocksStore::Scan(const ScanRequest& request) const {
-  const DeadRanges::Watch watch(&dead_, request.start);
-  const auto it = NewScanIterator();
-  const ApplyState state = applied();
-  RETURN_IF_ERROR(CheckReadable(request.version, state));
-  ScanPage page;
-  if (request.reverse) {
-    RETURN_IF_ERROR(ScanReverse(request, it.get(), &page));
-    return page;
-  }
-  const uint64_t version = request.version.value();
-  const Version settled(version - std::min(version, kRecentVersions));
-  DeadRun dead(&dead_, &watch, request.start, request.version, std::max(state.horizon, settled),
-               options_.dead_keys_min);
-  RETURN_IF_ERROR(ScanForward(request, it.get(), &dead, &page));
-  dead.End();
-  return page;
-}
-
 Result<std::vector<StoredVerdicts>> RocksStore::VerdictsBetween(LogIndex begin,
                                                                 LogIndex end) const {
   std::vector<StoredVerdicts> out;
@@ -692,100 +358,6 @@ Status RocksStore::TrimVerdicts(LogIndex index) {
   return Map(db_->DeleteRange(write, verdicts_, first, last), "trim verdicts");
 }
 
-// Flushed by this store itself and not by RocksDB's checkpoint. That lists the families with
-// unflushed data first and flushes later, so rows written between the two are left out while the
-// applied index that counts them is not (RocksDB before 8.0 without a log of its own; its pull
-// request 11148).
-Result<Checkpoint> RocksStore::MakeCheckpoint(const std::string& directory) {
-  constexpr uint64_t kNoFlush = UINT64_MAX;
-  RETURN_IF_ERROR(Flush());
-  rocksdb::Checkpoint* raw = nullptr;
-  RETURN_IF_ERROR(Map(rocksdb::Checkpoint::Create(db_.get(), &raw), "checkpoint"));
-  const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
-  RETURN_IF_ERROR(
-      Map(checkpoint->CreateCheckpoint(directory, kNoFlush), "checkpoint " + directory));
-  return Describe(directory);
-}
-
-namespace {
-
-Result<CheckpointFile> DescribeByReading(env::FileSystem& files, const std::string& directory,
-                                         const std::string& name) {
-  CheckpointFile out;
-  out.name = name;
-  ASSIGN_OR_RETURN(const auto file,
-                   files.Open(env::JoinPath(directory, name), env::OpenMode::kRead));
-  ASSIGN_OR_RETURN(out.bytes, file->Size());
-  for (uint64_t at = 0; at < out.bytes; at += 1 << 20) {
-    ASSIGN_OR_RETURN(const Bytes part,
-                     file->ReadExactly(at, std::min<uint64_t>(1 << 20, out.bytes - at)));
-    out.crc = Crc32cExtend(out.crc, part);
-  }
-  return out;
-}
-
-}  // namespace
-
-// What moment it shows, and its files; read from the checkpoint itself.
-Result<Checkpoint> RocksStore::Describe(const std::string& directory) {
-  Checkpoint out;
-  rocksdb::Options db_options = DbOptions(options_);
-  db_options.create_if_missing = false;
-  db_options.listeners.clear();
-  std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* raw = nullptr;
-  RETURN_IF_ERROR(Map(rocksdb::DB::OpenForReadOnly(db_options, directory,
-                                                   Families(options_, db_options), &handles, &raw),
-                      "open checkpoint " + directory));
-  const std::unique_ptr<rocksdb::DB> db(raw);
-  std::string state;
-  const rocksdb::Status read = db->Get({}, handles[0], kStateKey, &state);
-  std::vector<rocksdb::LiveFileMetaData> tables;
-  db->GetLiveFilesMetaData(&tables);
-  for (auto* handle : handles) (void)db->DestroyColumnFamilyHandle(handle);
-  if (!read.IsNotFound()) {
-    RETURN_IF_ERROR(Map(read, "read checkpoint state"));
-    ASSIGN_OR_RETURN(out.state, DecodeState(state));
-  }
-  env::FileSystem& files = options_.files != nullptr ? *options_.files : env::PosixFileSystem();
-  ASSIGN_OR_RETURN(const std::vector<std::string> names, files.ListDir(directory));
-  for (const std::string& name : names) {
-    const auto table = std::find_if(tables.begin(), tables.end(), [&](const auto& t) {
-      return t.relative_filename == name && t.file_checksum.size() == 4;
-    });
-    if (table != tables.end()) {
-      out.files.push_back({name, table->size, GetU32BE(table->file_checksum.data())});
-    } else {
-      ASSIGN_OR_RETURN(CheckpointFile file, DescribeByReading(files, directory, name));
-      out.files.push_back(std::move(file));
-    }
-  }
-  return out;
-}
-
-// RocksDB reads its manifest when it opens, and never again: so it is made to read it here. The
-// record at its end may be half written at that moment; that is no damage, and a second look, which
-// does not meet the same moment, tells it apart.
-Result<std::vector<CheckpointFile>> RocksStore::DataFiles() const {
-  rocksdb::DBOptions db_options;
-  if (env_ != nullptr) db_options.env = env_;
-  std::vector<std::string> families;
-  rocksdb::Status manifest;
-  for (int look = 0; look < 3; ++look) {
-    manifest = rocksdb::DB::ListColumnFamilies(db_options, options_.directory, &families);
-    if (!manifest.IsCorruption()) break;
-  }
-  if (manifest.IsCorruption()) return Map(manifest, "read manifest of " + options_.directory);
-  std::vector<rocksdb::LiveFileMetaData> tables;
-  db_->GetLiveFilesMetaData(&tables);
-  std::vector<CheckpointFile> out;
-  for (const rocksdb::LiveFileMetaData& table : tables) {
-    if (table.file_checksum.size() != 4) continue;  // every table is written with one
-    out.push_back({table.relative_filename, table.size, GetU32BE(table.file_checksum.data())});
-  }
-  return out;
-}
-
 Result<Bytes> RocksStore::VerdictsOf(LogIndex index) const {
   Bytes key;
   PutU64BE(&key, index.value());
@@ -814,36 +386,14 @@ StoreStats RocksStore::stats() const {
   return out;
 }
 
-Result<std::optional<Bytes>> RocksStore::Get(ByteView key, Version version) const {
-  const auto it = NewPointIterator();
-  RETURN_IF_ERROR(CheckVersion(version));
-  return GetAt(it.get(), key, version);
-}
-
-Result<std::vector<std::optional<Bytes>>> RocksStore::MultiGet(const std::vector<ByteView>& keys,
-                                                               Version version,
-                                                               uint64_t bytes_max) const {
-  const auto it = NewPointIterator();
-  RETURN_IF_ERROR(CheckVersion(version));
-  std::vector<std::optional<Bytes>> out;
-  uint64_t bytes = 0;
-  for (const ByteView key : keys) {
-    ASSIGN_OR_RETURN(auto value, GetAt(it.get(), key, version));
-    if (value) bytes += value->size();
-    if (!out.empty() && bytes > bytes_max) break;
-    out.push_back(std::move(value));
-  }
-  return out;
-}
-
-}  // namespace
+}  // namespace rocks
 
 Result<std::unique_ptr<Store>> OpenRocksStore(const Options& options) {
   return OpenRocksStoreOn(nullptr, options);
 }
 
 Result<std::unique_ptr<Store>> OpenRocksStoreOn(rocksdb::Env* env, const Options& options) {
-  auto store = std::make_unique<RocksStore>(env);
+  auto store = std::make_unique<rocks::RocksStore>(env);
   RETURN_IF_ERROR(store->Open(options));
   return std::unique_ptr<Store>(std::move(store));
 }
