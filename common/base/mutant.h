@@ -31,6 +31,7 @@ enum class Mutant : uint8_t {
   kFencedWriterCommits,
   kHandOverLingers,
   kChunkNotDooming,
+  kLevelIgnoresSilent,
 };
 
 #ifdef BOREALIS_MUTANTS

@@ -3,24 +3,28 @@
 namespace borealis::wire {
 namespace {
 
-constexpr uint8_t kFormat = 1;
+// The first has no level, and is sent where that is 1.
+constexpr uint8_t kFormatFirst = 1;
+constexpr uint8_t kFormatWithLevel = 2;
 
 }  // namespace
 
 Bytes EncodeHealth(const Health& health) {
   Bytes out;
-  PutU8(&out, kFormat);
+  PutU8(&out, health.level_max > 1 ? kFormatWithLevel : kFormatFirst);
   PutU64(&out, health.sent);
   PutU64(&out, health.echo);
   PutU64(&out, health.held);
   PutU64(&out, health.sync);
   PutU64(&out, health.commit);
+  if (health.level_max > 1) PutU32(&out, health.level_max);
   return out;
 }
 
 Result<Health> DecodeHealth(ByteView payload) {
   ByteReader in(payload);
-  if (const uint8_t format = in.U8(); in.ok() && format != kFormat) {
+  const uint8_t format = in.U8();
+  if (in.ok() && format != kFormatFirst && format != kFormatWithLevel) {
     return Unsupported("health report of format " + std::to_string(format));
   }
   Health health;
@@ -29,7 +33,8 @@ Result<Health> DecodeHealth(ByteView payload) {
   health.held = in.U64();
   health.sync = in.U64();
   health.commit = in.U64();
-  if (!in.done()) return Corruption("malformed health report");
+  if (format == kFormatWithLevel) health.level_max = in.U32();
+  if (!in.done() || health.level_max == 0) return Corruption("malformed health report");
   return health;
 }
 

@@ -119,8 +119,8 @@ Status CheckSavedState(ByteView bytes) {
 
 Result<std::unique_ptr<StateMachine>> StateMachine::Load(ByteView bytes,
                                                          const certifier::Options& options,
-                                                         bool recording) {
-  auto machine = std::make_unique<StateMachine>(options, recording);
+                                                         bool recording, uint32_t level_max) {
+  auto machine = std::make_unique<StateMachine>(options, recording, level_max);
   ASSIGN_OR_RETURN(const LogIndex index, ReadSections(bytes, [&](uint32_t tag, ByteView payload) {
                      return machine->LoadSection(tag, payload);
                    }));
@@ -144,11 +144,9 @@ Status StateMachine::LoadSection(uint32_t tag, ByteView bytes) {
   loaded_version_ = Version(in.U64());
   horizon_ = Version(in.U64());
   hash_ = certifier::VerdictHash(in.U64());
-  level_ = in.U32();
+  const uint32_t level = in.U32();
   if (!in.done() || horizon_ > loaded_version_) return Corruption("saved state: damaged");
-  if (level_ <= kLevelMax) return Status::Ok();
-  return Unsupported("saved state: level " + std::to_string(level_) +
-                     " of the state machine; this program knows " + std::to_string(kLevelMax));
+  return RaiseLevel(level).WithContext("saved state");
 }
 
 }  // namespace borealis::apply

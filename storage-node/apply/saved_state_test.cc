@@ -214,6 +214,17 @@ TEST_P(SavedStateTest, AStateMadeInStepsIsTheSameByteForByte) {
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, SavedStateTest, ::testing::Range<uint64_t>(1, 7));
 
+TEST(SavedLevel, NeverFallsAndKeepsAnOlderProgramOut) {
+  StateMachine machine(kOptions, /*recording=*/true, kLevelMax + 1);
+  for (const uint32_t level : {kLevelMax + 1, kLevelMax}) {
+    ASSERT_TRUE(machine.Decide(machine.index().Next(), nullptr, wire::EncodeLevel(level)).ok());
+  }
+  const auto loaded = StateMachine::Load(machine.Save(), kOptions, false, kLevelMax + 1);
+  ASSERT_TRUE(loaded.ok());
+  EXPECT_EQ((*loaded)->level(), kLevelMax + 1);
+  EXPECT_EQ(StateMachine::Load(machine.Save(), kOptions).code(), Code::kUnsupported);
+}
+
 TEST(SavedStateDamageTest, EveryDamagedByteIsRefused) {
   const History history(3);
   const Bytes good = history.saved(history.size() / 3);

@@ -66,8 +66,10 @@ class StateMachine::StoredReader {
   ByteReader reader_;
 };
 
-StateMachine::StateMachine(const certifier::Options& options, bool recording)
-    : certifier_(options), window_(recording ? std::make_unique<WindowLog>() : nullptr) {}
+StateMachine::StateMachine(const certifier::Options& options, bool recording, uint32_t level_max)
+    : certifier_(options),
+      level_max_(level_max),
+      window_(recording ? std::make_unique<WindowLog>() : nullptr) {}
 
 Result<Decided> StateMachine::Decide(LogIndex index, std::shared_ptr<const void> owner,
                                      ByteView payload) {
@@ -84,6 +86,7 @@ Result<Decided> StateMachine::Decide(LogIndex index, std::shared_ptr<const void>
   entry->version = version();
   entry->horizon = horizon_;
   entry->verdict_hash = hash_.value();
+  entry->level = level_;
   decided.entry = std::move(entry);
   return decided;
 }
@@ -138,10 +141,7 @@ Status StateMachine::Dispatch(ByteView payload, StoredReader* stored, CertifiedE
       return Limits(view.body);
     case wire::EntryType::kLevel: {
       ASSIGN_OR_RETURN(const uint32_t level, wire::DecodeLevel(view.body));
-      level_ = std::max(level_, level);
-      if (level <= kLevelMax) return Status::Ok();
-      return Unsupported("level " + std::to_string(level) +
-                         " of the state machine; this program knows " + std::to_string(kLevelMax));
+      return RaiseLevel(level);
     }
     case wire::EntryType::kLock:
       return Lock(view.body, decided);
@@ -152,6 +152,17 @@ Status StateMachine::Dispatch(ByteView payload, StoredReader* stored, CertifiedE
   }
   return Unsupported("entry type " + std::string(wire::EntryTypeName(view.type)) +
                      " is not supported by this program");
+}
+
+Status StateMachine::RaiseLevel(uint32_t level) {
+  if (level > level_max_) {
+    return Unsupported("the cluster is at level " + std::to_string(level) +
+                       " of the state machine and this program knows " +
+                       std::to_string(level_max_) +
+                       ": start the version that the other members run");
+  }
+  level_ = std::max(level_, level);
+  return Status::Ok();
 }
 
 Status StateMachine::Commit(ByteView body, StoredReader* stored, CertifiedEntry* entry,

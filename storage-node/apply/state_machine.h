@@ -56,6 +56,7 @@ struct CertifiedEntry {
   Version version;
   Version horizon;
   uint64_t verdict_hash = 0;
+  uint32_t level = 1;
 };
 
 struct Decided {
@@ -69,14 +70,17 @@ struct Decided {
 class StateMachine {
  public:
   // With `recording` it also keeps the window in a form that Save writes: for a machine that
-  // follows beside the one that works (docs/design/snapshots.md).
-  explicit StateMachine(const certifier::Options& options, bool recording = false);
+  // follows beside the one that works (docs/design/snapshots.md). With another `level_max` it
+  // stands for a program of another version.
+  explicit StateMachine(const certifier::Options& options, bool recording = false,
+                        uint32_t level_max = kLevelMax);
 
   // The state as Save wrote it; of `options` only the number of buckets counts, the rest is part of
   // the state. kCorruption for damaged bytes, kUnsupported for a later format or level.
   static Result<std::unique_ptr<StateMachine>> Load(ByteView bytes,
                                                     const certifier::Options& options,
-                                                    bool recording = false);
+                                                    bool recording = false,
+                                                    uint32_t level_max = kLevelMax);
   // Everything that later decisions depend on (docs/formats/state.md). Equal states give equal
   // bytes, whichever way they came about. Requires `recording`.
   Bytes Save() const;
@@ -99,6 +103,7 @@ class StateMachine {
   LogIndex index() const { return index_; }  // of the last entry decided
   Version version() const { return certifier_.version(); }
   Version horizon() const { return horizon_; }
+  uint32_t level() const { return level_; }
   uint64_t verdict_hash() const { return hash_.value(); }
   const certifier::Certifier& certifier() const { return certifier_; }
   const VerdictTable& verdict_table() const { return table_; }
@@ -117,6 +122,7 @@ class StateMachine {
   bool Fence(Incarnation incarnation, CertifiedEntry* entry);
   Status Lock(ByteView body, Decided* decided);
   Status Limits(ByteView body);
+  Status RaiseLevel(uint32_t level);
   // state_machine_large.cc. All work on accesses_, those of the request.
   certifier::Decision JudgeRequest(const wire::RequestView& view);
   wire::Verdict JudgeChunk(const wire::RequestView& view);
@@ -139,6 +145,7 @@ class StateMachine {
   LogIndex index_;
   Version horizon_;
   uint32_t level_ = 1;
+  uint32_t level_max_;
   Version loaded_version_;  // while loading
   certifier::VerdictHash hash_;
   std::unique_ptr<WindowLog> window_;             // when recording

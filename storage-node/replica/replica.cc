@@ -44,6 +44,7 @@ Replica::Replica(Options options, Environment environment)
       horizon_keeper_(options_.promise_silence_max),
       health_(options_.id),
       leader_zones_(options_.leader_zones),
+      levels_(options_.id, options_.level_max),
       state_hashes_(kStateHashes),
       alive_(std::make_shared<Replica*>(this)) {}
 

@@ -40,6 +40,7 @@
 #include "storage-node/replica/health.h"
 #include "storage-node/replica/horizon.h"
 #include "storage-node/replica/leader_zones.h"
+#include "storage-node/replica/levels.h"
 #include "storage-node/replica/lock_watches.h"
 #include "storage-node/replica/peer_book.h"
 #include "storage-node/replica/peer_links.h"
@@ -72,6 +73,7 @@ struct Options {
   // is configured differently proposes its own.
   uint64_t window_keys = certifier::Options().window_keys_max;
   uint32_t bucket_bits = certifier::Options().bucket_bits;  // equal on all members, for good
+  uint32_t level_max = apply::kLevelMax;  // another stands for a program of another version
   size_t block_cache_bytes = 128u << 20;
   size_t write_buffer_bytes = 32u << 20;
   size_t log_segment_bytes = 32u << 20;  // at most; an eighth of log_bytes_max where that is less
@@ -174,7 +176,8 @@ class Replica {
   void SetGroupSink(std::function<void()> sink) { group_sink_ = std::move(sink); }
 
   // Begins a change of the membership, as Raft::ProposeConfigChange; the entry that it begins with.
-  // Whether it came through, status() tells.
+  // Whether it came through, status() tells. kUnavailable while a learner that is to vote has not
+  // said that it knows the level in force.
   Result<LogIndex> ChangeMembers(const raft::ConfigChange& change);
 
   // A frame kSnapshotOpen or kSnapshotRead of member `from`. `reply` gets the answer's payload.
@@ -300,6 +303,7 @@ class Replica {
   Status Switch(const wire::SnapshotManifest& manifest);
   mvcc::Options StoreOptions() const;
   void ProposeLimits();
+  void ProposeLevel(uint32_t level);
   void ProposeOther(Bytes payload, Proposals::OtherDone done);
   void Fatal(const Status& status);
 
@@ -333,7 +337,9 @@ class Replica {
   CatchUp catch_up_;
   Health health_;
   LeaderZones leader_zones_;
-  uint64_t syncs_seen_ = 0;  // by TickHealth, and what they took
+  Levels levels_;
+  bool level_proposed_ = false;  // an entry of it is under way
+  uint64_t syncs_seen_ = 0;      // by TickHealth, and what they took
   uint64_t sync_us_seen_ = 0;
   bool horizon_proposed_ = false;  // an entry of it is under way
   raft::SoftState soft_;

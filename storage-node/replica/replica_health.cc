@@ -1,4 +1,5 @@
-// The members' reports to each other, and the leader that hands over because it is slow: health.h.
+// The members' reports to each other, and what the leader makes of them: it raises the level
+// (levels.h), and hands over when it is slow (health.h).
 #include "storage-node/replica/replica.h"
 
 namespace borealis::replica {
@@ -22,12 +23,15 @@ void Replica::TickHealth() {
 
   const raft::RaftStatus status = raft_->status();
   const std::vector<MemberId>& voters = status.config.config.voters;
-  if (voters.size() < 2) return;
   for (const MemberId voter : voters) {
     if (voter == options_.id) continue;
-    links_->SendFrame(voter, wire::FrameType::kHealth, 0,
-                      wire::EncodeHealth(health_.ReportTo(voter, voters, now)));
+    wire::Health report = health_.ReportTo(voter, voters, now);
+    report.level_max = options_.level_max;
+    links_->SendFrame(voter, wire::FrameType::kHealth, 0, wire::EncodeHealth(report));
   }
+  if (is_leader() && own_term_certified_)
+    ProposeLevel(levels_.KnownByAll(status.config.config, now));
+  if (voters.size() < 2) return;
   const bool changing = !status.config.config.outgoing.empty() || status.transfer_target;
   if (!is_leader()) leader_zones_.OnFollows();
   if (!is_leader() || !own_term_certified_ || changing) return health_.ResetPatience();
@@ -56,8 +60,13 @@ void Replica::TickHealth() {
 
 void Replica::OnHealthFrame(MemberId from, ByteView payload) {
   const auto report = wire::DecodeHealth(payload);
-  if (report.ok()) return health_.OnReport(from, *report, env_.clock->Monotonic());
-  env_.logger.Warning("bad health report", {{"peer", from}, {"why", report.status()}});
+  if (!report.ok()) {
+    env_.logger.Warning("bad health report", {{"peer", from}, {"why", report.status()}});
+    return;
+  }
+  const env::MonotonicTime now = env_.clock->Monotonic();
+  health_.OnReport(from, *report, now);
+  levels_.OnReport(from, report->level_max, now);
 }
 
 }  // namespace borealis::replica

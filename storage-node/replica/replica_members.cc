@@ -115,6 +115,14 @@ Bytes Replica::group() const {
 
 Result<LogIndex> Replica::ChangeMembers(const raft::ConfigChange& change) {
   if (switch_to_) return Unavailable("this member installs a snapshot");
+  for (const MemberId learner : change.promote) {
+    if (is_leader() && Contains(raft_->status().config.config.learners, learner) &&
+        levels_.KnownBy(learner, env_.clock->Monotonic()) < machine_->level()) {
+      return Unavailable("member " + std::to_string(learner.value()) +
+                         " has not said that its program knows level " +
+                         std::to_string(machine_->level()));
+    }
+  }
   const auto proposal = raft_->ProposeConfigChange(change);
   SchedulePump();
   if (!proposal.ok()) return proposal.status();

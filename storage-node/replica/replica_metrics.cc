@@ -47,6 +47,10 @@ void Replica::RegisterMetrics() {
            [this] { return static_cast<double>(log_->FirstIndex().value()); });
   callback("borealis_storage_window_keys_max", "Size of the certifier's window, by the log.",
            [this] { return static_cast<double>(machine_->certifier().window_keys_max()); });
+  callback("borealis_storage_level", "Level of the state machine, by the log.",
+           [this] { return static_cast<double>(machine_->level()); });
+  callback("borealis_storage_level_max", "Highest level that this program knows.",
+           [this] { return static_cast<double>(options_.level_max); });
   callback("borealis_storage_horizon", "Version below which nobody reads.",
            [this] { return static_cast<double>(store_->applied().horizon.value()); });
   callback("borealis_storage_garbage_versions", "Old versions of rows that compactions dropped.",

@@ -103,9 +103,9 @@ Status Replica::OpenStore() {
   ASSIGN_OR_RETURN(auto store, env_.open_store(StoreOptions()));
   store_ = std::make_unique<mvcc::ReplaceableStore>(
       std::move(store), [this](const Status& why) { OnStoreDamaged(why); });
-  saved_state_ =
-      std::make_unique<SavedState>(env_.files, options_.data_dir, log_.get(), store_.get(),
-                                   certifier::Options{.bucket_bits = options_.bucket_bits});
+  saved_state_ = std::make_unique<SavedState>(
+      env_.files, options_.data_dir, log_.get(), store_.get(),
+      certifier::Options{.bucket_bits = options_.bucket_bits}, options_.level_max);
   return Status::Ok();
 }
 

@@ -20,11 +20,11 @@ Result<std::unique_ptr<apply::StateMachine>> SavedState::Rebuild(LogIndex index,
   ASSIGN_OR_RETURN(const bool found, files_->Exists(path_));
   if (found) {
     ASSIGN_OR_RETURN(const Bytes bytes, files_->ReadFile(path_, kStateBytesMax));
-    auto loaded = apply::StateMachine::Load(bytes, options_, recording);
+    auto loaded = apply::StateMachine::Load(bytes, options_, recording, level_max_);
     if (!loaded.ok()) return loaded.status().WithContext(path_);
     machine = std::move(*loaded);
   } else {
-    machine = std::make_unique<apply::StateMachine>(options_, recording);
+    machine = std::make_unique<apply::StateMachine>(options_, recording, level_max_);
   }
   if (machine->index() > index) {
     return Corruption(path_ + " is as of entry " + std::to_string(machine->index().value()) +

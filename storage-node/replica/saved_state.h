@@ -18,12 +18,13 @@ class SavedState {
  public:
   // All borrowed. `data_dir` holds the file "state".
   SavedState(env::FileSystem* files, std::string data_dir, const log::Log* log,
-             const mvcc::Store* store, certifier::Options options)
+             const mvcc::Store* store, certifier::Options options, uint32_t level_max)
       : files_(files),
         path_(env::JoinPath(data_dir, "state")),
         log_(log),
         store_(store),
-        options_(options) {}
+        options_(options),
+        level_max_(level_max) {}
 
   // The state machine as of entry `index`: the saved state, and the entries after it replayed with
   // the verdicts that the store holds for them. Requires that the store has applied `index`.
@@ -41,6 +42,7 @@ class SavedState {
   const log::Log* const log_;
   const mvcc::Store* const store_;
   const certifier::Options options_;
+  const uint32_t level_max_;
 };
 
 }  // namespace borealis::replica
