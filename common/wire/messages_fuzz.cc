@@ -3,6 +3,7 @@
 #include "common/base/check.h"
 #include "common/base/checksum.h"
 #include "common/testing/fuzz/fuzz.h"
+#include "common/wire/health.h"
 #include "common/wire/messages.h"
 #include "common/wire/snapshot.h"
 
@@ -48,7 +49,7 @@ void Manifest(ByteView input) {
 void FuzzOne(ByteView input) {
   using namespace wire;
   if (input.empty()) return;
-  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 19;
+  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 22;
   input.remove_prefix(1);
   switch (decoder) {
     case 0:
@@ -88,8 +89,14 @@ void FuzzOne(ByteView input) {
       return RoundTrip(input, DecodeSnapshotOpen, EncodeSnapshotOpen);
     case 17:
       return RoundTrip(input, DecodeGroup, EncodeGroup);
-    default:
+    case 18:
       return RoundTrip(input, DecodeSnapshotRead, EncodeSnapshotRead);
+    case 19:
+      return RoundTrip(input, DecodeHealth, EncodeHealth);
+    case 20:
+      return RoundTrip(input, DecodeLockWatch, EncodeLockWatch);
+    default:
+      return RoundTrip(input, DecodeLockState, EncodeLockState);
   }
 }
 
@@ -135,6 +142,9 @@ std::vector<Bytes> FuzzSeeds() {
       FuzzInput(16, EncodeSnapshotOpen(LogIndex(7))),
       FuzzInput(17, EncodeGroup({LogIndex(3), {{MemberId(1), true, "host:1", "a"}}})),
       FuzzInput(18, EncodeSnapshotRead({LogIndex(9), 1, 4096, 512})),
+      FuzzInput(19, EncodeHealth({1, 2, 3, 4, 5, 6})),
+      FuzzInput(20, EncodeLockWatch({Incarnation(1), 2})),
+      FuzzInput(21, EncodeLockState(LockState::kHeld)),
   };
 }
 

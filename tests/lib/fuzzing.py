@@ -21,15 +21,26 @@ TARGETS = {
     "raft_codec_fuzz": ["storage-node/raft/message_codec.cc", "storage-node/raft/types.h"],
     "log_recovery_fuzz": ["storage-node/log"],
     "apply_state_fuzz": ["storage-node/apply", "storage-node/certifier", "common/wire"],
-    "mvcc_key_fuzz": ["storage-node/mvcc/key_format.h"],
+    "mvcc_key_fuzz": ["storage-node/mvcc/key_format.h", "storage-node/mvcc/state_format.h"],
+    "scrub_progress_fuzz": ["storage-node/replica/scrub_progress.cc"],
     "catalog_descriptors_fuzz": ["writer-node/catalog/encoding.cc", "writer-node/catalog/descriptors.h"],
     "pgwire_messages_fuzz": ["writer-node/pgwire/messages.cc", "writer-node/pgwire/scram.cc"],
     "copy_fuzz": ["writer-node/executor/copy_parse.cc"],
 }
+# Decoders that no target names, and the one by which they are reached or of which they consist.
+COVERED_BY = {"DecodeColumns": "DecodeKeyColumn", "DecodeKey": "DecodeKeyColumn"}
+
+
+def decoders_in(pattern):
+    paths = [path for area in ("common", "storage-node", "writer-node") for path in (ROOT / area).rglob(pattern)]
+    return {name for path in paths for name in re.findall(r"\bDecode[A-Z]\w+", path.read_text())}
 
 
 def check_complete():
-    """Every target that a module declares is in TARGETS, so that none is forgotten."""
+    """Every decoder in a header of the data plane has a target, and every target is in TARGETS, so that none is forgotten."""
+    forgotten = {COVERED_BY.get(name, name) for name in decoders_in("*.h")} - decoders_in("*_fuzz.cc")
+    if forgotten:
+        raise SystemExit(f"no *_fuzz.cc calls {', '.join(sorted(forgotten))}")
     declared = set()
     for path in ROOT.glob("*/*/CMakeLists.txt"):
         declared |= set(re.findall(r"^borealis_fuzzer\((\w+)", path.read_text(), re.M))

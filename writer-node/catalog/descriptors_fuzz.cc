@@ -32,7 +32,7 @@ void Table(ByteView input) {
 void FuzzOne(ByteView input) {
   using namespace catalog;
   if (input.empty()) return;
-  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 8;
+  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 10;
   input.remove_prefix(1);
   switch (decoder) {
     case 0:
@@ -49,6 +49,17 @@ void FuzzOne(ByteView input) {
       return RoundTrip(input, DecodeName);
     case 6:
       return RoundTrip(input, DecodeSequenceState);
+    case 8:
+      if (const auto next = DecodeDropped(input); next.ok()) {
+        BOREALIS_CHECK(*DecodeDropped(EncodeDropped(*next)) == *next);
+      }
+      return;
+    case 9:
+      if (const auto dropped = DecodeDroppedKey(input); dropped.ok()) {
+        const auto again = DecodeDroppedKey(DroppedKey(*dropped));
+        BOREALIS_CHECK(again->table == dropped->table && again->index == dropped->index);
+      }
+      return;
     default: {
       const auto counter = DecodeCounter(input);
       if (counter.ok()) BOREALIS_CHECK(EncodeCounter(*counter) == input);
@@ -105,7 +116,9 @@ std::vector<Bytes> FuzzSeeds() {
           FuzzInput(4, Encode(SchemaDescriptor{kPublicSchemaOid, "public", kBootstrapRoleOid})),
           FuzzInput(5, Encode(NameRow{'i', TableId(100), IndexId(2)})),
           FuzzInput(6, Encode(SequenceState{2, 77, true})),
-          FuzzInput(7, EncodeCounter(102))};
+          FuzzInput(7, EncodeCounter(102)),
+          FuzzInput(8, EncodeDropped("next")),
+          FuzzInput(9, DroppedKey({TableId(100), IndexId(2)}))};
 }
 
 }  // namespace borealis::testing
