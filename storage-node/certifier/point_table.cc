@@ -6,7 +6,7 @@
 
 namespace borealis::certifier {
 namespace {
-constexpr size_t kInitialLines = 256;
+constexpr size_t kInitialLines = 4;  // CommittedKeys makes 64 tables at once
 }
 
 PointTable::PointTable() : lines_(kInitialLines), mask_(kInitialLines * kLineSlots - 1) {}

@@ -254,7 +254,6 @@ Status MemoryDisk::Decode(ByteView bytes) {
     const LogIndex index(in.U64());
     verdicts_[index] = Bytes(in.String());
   }
-  for (auto row = rows_.begin(); row != rows_.end(); ++row) row_index_.emplace(row->first, row);
   records_.clear();
   for (uint64_t n = in.U64(); n > 0 && in.ok(); --n) {
     const LargeRecord record(in.U32());
@@ -285,6 +284,7 @@ Status MemoryDisk::Apply(const ApplyBatch& batch) {
 }
 
 MemoryDisk::Versions::iterator MemoryDisk::Find(Versions* versions, const Stamp& stamp) {
+  if (versions->empty() || versions->back().stamp < stamp) return versions->end();  // as a rule
   return std::lower_bound(versions->begin(), versions->end(), stamp,
                           [](const Value& value, const Stamp& s) { return value.stamp < s; });
 }
@@ -307,10 +307,9 @@ void MemoryDisk::Write(const Mutation& m) {
   Versions& versions = row->second;
   const Stamp stamp{m.version, !m.record};
   auto at = Find(&versions, stamp);
-  Undo undo{row, stamp, false, {}};
+  Undo undo{row, stamp, nullptr};
   if (at != versions.end() && at->stamp == stamp) {
-    undo.existed = true;
-    undo.before = std::move(*at);
+    undo.before = std::make_unique<Value>(std::move(*at));
   } else {
     at = versions.insert(at, Value());
   }
@@ -375,8 +374,8 @@ void MemoryDisk::DropUnflushed() {
     Undo& undo = undo_.back();
     Versions& versions = undo.row->second;
     const auto at = Find(&versions, undo.stamp);
-    if (undo.existed) {
-      *at = std::move(undo.before);
+    if (undo.before != nullptr) {
+      *at = std::move(*undo.before);
     } else {
       versions.erase(at);
     }

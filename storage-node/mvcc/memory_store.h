@@ -67,8 +67,7 @@ class MemoryDisk {
   struct Undo {
     Rows::iterator row;
     Stamp stamp;
-    bool existed = false;
-    Value before;
+    std::unique_ptr<Value> before;  // null: there was none
   };
 
   Status Apply(const ApplyBatch& batch);
