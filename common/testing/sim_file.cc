@@ -128,6 +128,8 @@ struct SimFileSystem::Impl {
   Status Check(FileOp op, const std::string& path, size_t* partial_bytes = nullptr);
   Status CheckGrowth(const Node& node, uint64_t new_size) const;
   uint64_t Used() const;
+  // Where a write lands.
+  uint64_t Aim(const Node& node, uint64_t offset, size_t bytes);
   void Record(EntryOp op) {
     Apply(&current, op);
     unsynced.push_back(std::move(op));
@@ -142,6 +144,9 @@ struct SimFileSystem::Impl {
   std::vector<EntryOp> unsynced;
   std::set<std::string> locked;
   std::vector<Fault> faults;
+  uint64_t misdirect_nth = 0;  // counts down; 0: none
+  int64_t misdirect_shift = 0;
+  bool ignore_syncs = false;
   std::function<Status(FileOp, const std::string&)> hook;
   std::array<uint64_t, kFileOps> counts{};
   uint64_t bytes_written = 0;
@@ -165,6 +170,13 @@ Status SimFileSystem::Impl::Check(FileOp op, const std::string& path, size_t* pa
     return status;
   }
   return Status::Ok();
+}
+
+uint64_t SimFileSystem::Impl::Aim(const Node& node, uint64_t offset, size_t bytes) {
+  if (misdirect_nth == 0 || --misdirect_nth > 0) return offset;
+  const uint64_t last = std::max<uint64_t>(node.current.size(), offset + bytes) - bytes;
+  const int64_t shifted = static_cast<int64_t>(offset) + misdirect_shift;
+  return std::min(last, static_cast<uint64_t>(std::max<int64_t>(shifted, 0)));
 }
 
 uint64_t SimFileSystem::Impl::Used() const {
@@ -199,7 +211,10 @@ class SimFile : public env::File {
   Status Write(uint64_t offset, ByteView data) override { return WriteAll(offset, Bytes(data)); }
 
   Status WriteParts(uint64_t offset, std::span<const ByteView> parts) override {
+    size_t bytes = 0;
+    for (ByteView part : parts) bytes += part.size();
     Bytes all;
+    all.reserve(bytes);
     for (ByteView part : parts) all += part;
     return WriteAll(offset, std::move(all));
   }
@@ -215,6 +230,7 @@ class SimFile : public env::File {
     if (!growth.ok()) return growth.WithContext("write " + path_);
     fs_->bytes_written += data.size();
     if (!data.empty()) {
+      offset = fs_->Aim(*node_, offset, data.size());
       node_->Do({.truncate = false, .offset = offset, .data = std::move(data)});
     }
     return fault;
@@ -229,7 +245,7 @@ class SimFile : public env::File {
       node_->unsynced.clear();
       return fault;
     }
-    node_->Sync();
+    if (!fs_->ignore_syncs) node_->Sync();
     return Status::Ok();
   }
 
@@ -442,10 +458,23 @@ void SimFileSystem::SetFaultHook(std::function<Status(FileOp, const std::string&
   impl_->hook = std::move(hook);
 }
 
+void SimFileSystem::MisdirectNthWrite(uint64_t nth, int64_t shift) {
+  std::lock_guard lock(impl_->mu);
+  impl_->misdirect_nth = nth;
+  impl_->misdirect_shift = shift;
+}
+
+void SimFileSystem::IgnoreSyncs() {
+  std::lock_guard lock(impl_->mu);
+  impl_->ignore_syncs = true;
+}
+
 void SimFileSystem::ClearFaults() {
   std::lock_guard lock(impl_->mu);
   impl_->faults.clear();
   impl_->hook = nullptr;
+  impl_->misdirect_nth = 0;
+  impl_->ignore_syncs = false;
 }
 
 uint64_t SimFileSystem::Count(FileOp op) const {

@@ -65,6 +65,12 @@ class SimFileSystem : public env::FileSystem {
   // Each call of any operation consults this first; kOk lets it through. Null removes it. It runs
   // under the file system's lock and must not call it.
   void SetFaultHook(std::function<Status(FileOp, const std::string& path)> hook);
+  // The nth write from now on succeeds, and lands `shift` bytes from its place in the same file, or
+  // as near to that as the file's ends allow (Bairavasundaram et al., FAST 2008).
+  void MisdirectNthWrite(uint64_t nth, int64_t shift);
+  // From now on File::Sync() succeeds and does nothing, as with a disk's cache that ignores
+  // flushes.
+  void IgnoreSyncs();
   void ClearFaults();
   // Calls so far.
   uint64_t Count(FileOp op) const;

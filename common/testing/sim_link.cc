@@ -194,7 +194,7 @@ void SimLink::Arrive(int i, Bytes data) {
   fabric_.bytes_delivered_ += data.size();
   const auto now =
       static_cast<uint64_t>(fabric_.world_.clock().Monotonic().time_since_epoch().count());
-  fabric_.trace_ = (fabric_.trace_ ^ now ^ (Crc32c(data) << 20)) * 0x9E3779B97F4A7C15ull;
+  fabric_.trace_ = (fabric_.trace_ ^ now ^ (uint64_t{Crc32c(data)} << 20)) * 0x9E3779B97F4A7C15ull;
   if (me.state == State::kOpen) {
     if (me.inbox.empty()) {
       me.inbox = std::move(data);

@@ -35,6 +35,25 @@ constexpr char kSample[] =
     "nothing\n"
     "----\n";
 
+TEST(LyingDisk, AMisdirectedWriteSucceedsElsewhere) {
+  SimFileSystem files;
+  ASSERT_TRUE(files.WriteFileAtomic("f", "........").ok());
+  const auto file = files.Open("f", env::OpenMode::kReadWrite);
+  files.MisdirectNthWrite(2, 100);
+  for (const uint64_t at : {0, 1, 2}) ASSERT_TRUE((*file)->Write(at, std::to_string(at)).ok());
+  EXPECT_EQ(*files.ReadFile("f"), "0.2....1");
+}
+
+TEST(LyingDisk, AnIgnoredSyncKeepsNothingOverAPowerCut) {
+  SimFileSystem files;
+  ASSERT_TRUE(files.WriteFileAtomic("f", "old").ok());
+  const auto file = files.Open("f", env::OpenMode::kReadWrite);
+  files.IgnoreSyncs();
+  ASSERT_TRUE((*file)->Write(0, "new").ok() && (*file)->Sync().ok());
+  files.Crash();
+  EXPECT_EQ(*files.ReadFile("f"), "old");
+}
+
 TEST(DataDriven, ParsesCommandsInputsAndExpectations) {
   auto cases = ParseDataDriven("f", kSample);
   ASSERT_TRUE(cases.ok()) << cases.status().ToString();

@@ -5,11 +5,12 @@
 // is everything under a sanitizer.
 //
 // The region is handed out in chunks with blocks of one size each: so an address alone says which
-// list it goes back to. Lists are a thread's own; a block may end in another thread's.
+// list it goes back to. The program has one thread.
+#include "tests/sim/allocator.h"
+
 #include <sys/mman.h>
 
 #include <array>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -33,30 +34,41 @@ struct List {
   char* fresh = nullptr;  // blocks that were never handed out
   char* end = nullptr;
 };
-thread_local std::array<List, kClasses> lists;
-std::atomic<size_t> chunks_used{0};
-std::array<uint8_t, kRegionBytes / kChunkBytes> class_of_chunk;
+std::array<List, kClasses> lists;
+size_t next_chunk = 0;                                           // those before it are in use
+std::array<uint8_t, kRegionBytes / kChunkBytes> class_of_chunk;  // 0: unused
+std::array<uint16_t, kRegionBytes / kChunkBytes> blocks_in_use;
 
 char* MakeRegion() {
   void* const made = std::aligned_alloc(kHugePage, kRegionBytes);
   if (made != nullptr) (void)madvise(made, kRegionBytes, MADV_HUGEPAGE);
   return static_cast<char*>(made);
 }
-// Made by the first block, before there are threads; null until then, and when so much address
+// Made by the first block; null until then, and when so much address
 // space is not to be had: then all is malloc's.
 constinit char* region = nullptr;
+
+size_t ChunkOf(const void* block) {
+  return (reinterpret_cast<uintptr_t>(block) - reinterpret_cast<uintptr_t>(region)) / kChunkBytes;
+}
+
+void* HandOut(void* block) {
+  ++blocks_in_use[ChunkOf(block)];
+  return block;
+}
 
 // A chunk for blocks of that size; the first block.
 void* Refill(List* list, size_t size_class) {
   const size_t bytes = size_class * kStep;
   static const bool made = (region = MakeRegion()) != nullptr;
-  const size_t chunk = made ? chunks_used.fetch_add(1) : class_of_chunk.size();
+  while (next_chunk < class_of_chunk.size() && class_of_chunk[next_chunk] != 0) ++next_chunk;
+  const size_t chunk = made ? next_chunk : class_of_chunk.size();
   if (chunk >= class_of_chunk.size()) return std::malloc(bytes);
   class_of_chunk[chunk] = static_cast<uint8_t>(size_class);
   char* const begin = region + chunk * kChunkBytes;
   list->fresh = begin + bytes;
   list->end = begin + kChunkBytes;
-  return begin;
+  return HandOut(begin);
 }
 
 void* Allocate(size_t bytes) {
@@ -65,25 +77,36 @@ void* Allocate(size_t bytes) {
   List& list = lists[size_class];
   if (Free* const block = list.first; block != nullptr) {
     list.first = block->next;
-    return block;
+    __builtin_prefetch(list.first, /*for writing=*/1);
+    return HandOut(block);
   }
   const size_t whole = size_class * kStep;
   if (static_cast<size_t>(list.end - list.fresh) < whole) return Refill(&list, size_class);
   void* const block = list.fresh;
   list.fresh += whole;
-  return block;
+  return HandOut(block);
 }
 
 void Release(void* block) {
-  const size_t offset = reinterpret_cast<uintptr_t>(block) - reinterpret_cast<uintptr_t>(region);
-  if (region == nullptr || offset >= kRegionBytes) return std::free(block);
-  List& list = lists[class_of_chunk[offset / kChunkBytes]];
+  const size_t chunk = ChunkOf(block);
+  if (region == nullptr || chunk >= class_of_chunk.size()) return std::free(block);
+  --blocks_in_use[chunk];
+  List& list = lists[class_of_chunk[chunk]];
   auto* const freed = static_cast<Free*>(block);
   freed->next = list.first;
   list.first = freed;
 }
 
 }  // namespace
+
+// What is free in the few chunks that stay in use is forgotten until they are empty.
+void borealis::sim::TidyMemory() {
+  lists = {};
+  next_chunk = 0;
+  for (size_t chunk = 0; chunk < class_of_chunk.size(); ++chunk) {
+    if (blocks_in_use[chunk] == 0) class_of_chunk[chunk] = 0;
+  }
+}
 
 void* operator new(size_t bytes) {
   void* const block = Allocate(bytes);
@@ -96,4 +119,6 @@ void operator delete(void* block) noexcept {
 void operator delete(void* block, size_t) noexcept {
   if (block != nullptr) Release(block);
 }
+#else
+void borealis::sim::TidyMemory() {}
 #endif

@@ -4,8 +4,6 @@
 
 namespace borealis::sim {
 
-using testing::FileOp;
-
 void Faults::Start() {
   world_.on_leads = [this](MemberId leader) { OnLeads(leader); };
   After(world_.Between(std::chrono::seconds(1), std::chrono::seconds(3)), [this] { Next(); });
@@ -13,7 +11,13 @@ void Faults::Start() {
 
 void Faults::Next() {
   ForgetReplaced();
-  Inject();
+  // What is drawn may not be possible now. The first ones are drawn again, so that no run has
+  // fewer.
+  constexpr uint64_t kFaultsMin = 5;
+  const uint64_t before = count_;
+  do {
+    Inject();
+  } while (count_ == before && count_ < kFaultsMin);
   After(world_.plan.fault_every / 2 + env::Duration(static_cast<int64_t>(world_.Uniform(
                                           static_cast<uint64_t>(world_.plan.fault_every.count())))),
         [this] { Next(); });
@@ -148,6 +152,9 @@ void Faults::Inject() {
                         {disk / 2, &Faults::DiskFull},
                         {disk / 2, &Faults::StoreError},
                         {disk / 2, &Faults::BitFlip},
+                        {plan.lie_weight, &Faults::MisdirectedWrite},
+                        {plan.lie_weight, &Faults::LostSyncs},
+                        {plan.upgrade_weight, &Faults::Upgrade},
                         {plan.wipe_weight, &Faults::Wipe},
                         {1, &Faults::ClockJump},
                         {2 * plan.leader_weight, &Faults::Transfer},
@@ -196,6 +203,10 @@ void Faults::Restart() {
   Member* member = Victim();
   if (member == nullptr) return;
   Count("restarted");
+  StopCleanly(member);
+}
+
+void Faults::StopCleanly(Member* member) {
   if (member->running() && member->replica().is_leader()) {
     (void)member->replica().TransferLeadership(MemberId());
   }
@@ -205,6 +216,31 @@ void Faults::Restart() {
     Recover(member);
     RestartLater(member);
   });
+}
+
+// A program that knows one more level comes out, and the members are restarted one by one.
+void Faults::Upgrade() {
+  if (std::exchange(rolling_, true)) return;
+  Count("upgrade begun");
+  ++world_.newest_program;
+  RollOn();
+}
+
+void Faults::RollOn() {
+  rolling_ = false;
+  for (const auto& member : members_) {
+    if (member->lost() || member->level_max() == world_.newest_program) continue;
+    rolling_ = true;
+    aim_ = member.get();
+    const bool may = damaged_.contains(member->id()) || Victim() == aim_;
+    aim_ = nullptr;
+    if (!may) continue;
+    StopCleanly(member.get());
+    break;
+  }
+  if (!rolling_) return;
+  After(world_.Between(std::chrono::milliseconds(200), std::chrono::seconds(2)),
+        [this] { RollOn(); });
 }
 
 void Faults::Pause() {
@@ -307,105 +343,6 @@ void Faults::SlowLink() {
   After(Outage(), [this, host] { world_.fabric.SetDelay(host, env::Duration(0)); });
 }
 
-// --- Disks ---
-
-void Faults::SlowDisk() {
-  Member* member = members_[world_.Uniform(members_.size())].get();
-  Count("slow disk");
-  member->SetSlowDisk(world_.Between(std::chrono::milliseconds(2), std::chrono::milliseconds(100)));
-  After(Outage(), [member] { member->SetSlowDisk(std::chrono::microseconds(400)); });
-}
-
-void Faults::DiskError() {
-  Member* member = Victim();
-  if (member == nullptr) return;
-  Count("disk error");
-  const FileOp ops[] = {FileOp::kWrite, FileOp::kWrite, FileOp::kRead, FileOp::kOpen,
-                        FileOp::kRename};
-  member->FailFileCall(ops[world_.Uniform(5)], 1 + world_.Uniform(3),
-                       IoError("Input/output error"));
-  RestartLater(member);
-}
-
-void Faults::FailedSync() {
-  Member* member = Victim();
-  if (member == nullptr) return;
-  Count("failed sync");
-  member->FailFileCall(FileOp::kSync, 1 + world_.Uniform(5), IoError("Input/output error"));
-  RestartLater(member);
-}
-
-void Faults::DiskFull() {
-  Member* member = Victim();
-  if (member == nullptr) return;
-  Count("disk full");
-  member->FillDisk();
-  RestartLater(member);
-}
-
-void Faults::StoreError() {
-  Member* member = Victim();
-  if (member == nullptr) return;
-  Count("store error");
-  member->FailStore(IoError("store: Input/output error"));
-  RestartLater(member);
-}
-
-// At most one member's disk lies, and only where a majority is there without it.
-void Faults::BitFlip() {
-  if (world_.plan.members < 6 || !damaged_.empty() || world_.plan.lose_quorum || replacing()) {
-    return;
-  }
-  Member* member = Victim();
-  if (member == nullptr) return;
-  member->Die(world_.Chance(50) ? Death::kPowerLost : Death::kKilled);
-  if (member->FlipBit()) {
-    Count("bit flipped");
-    damaged_.insert(member->id());
-  }
-  RestartLater(member);
-}
-
-// A member comes back under its old id with an empty disk, perhaps after all have lost their power.
-// Its peers must remember it (protocol.md, 1), and they write down which disk it has with the next
-// entry: so all have been well for a moment.
-void Faults::Wipe() {
-  constexpr env::Duration kRemembered = std::chrono::seconds(1);
-  if (replacing() || world_.Now() < remembered_from_) return;
-  if (members_.size() == 1 || !damaged_.empty() || !impaired_.empty() || !whole_since_ ||
-      world_.Now() - *whole_since_ < kRemembered) {
-    return;
-  }
-  const auto victims = Victims(1 + world_.Uniform(members_.size()));
-  const auto wiped = std::find_if(victims.begin(), victims.end(),
-                                  [](const Member* member) { return member->running(); });
-  if (wiped == victims.end()) return;
-  Count("disk wiped");
-  damaged_.insert((*wiped)->id());
-  // Somebody else may miss the last entries then: the empty disk was needed for their majority.
-  Member* const behind = members_[world_.Uniform(members_.size())].get();
-  const bool lags = world_.plan.lose_quorum && behind != *wiped && world_.Chance(70);
-  for (Member* victim : victims) Impair(victim);
-  if (lags) CutFromMembers(behind);
-  const env::Duration lag = env::Duration(static_cast<int64_t>(lags ? world_.Uniform(200'000) : 0));
-  After(lag, [this, victims, wiped = *wiped, behind, lags] {
-    for (Member* victim : victims) {
-      victim->Die(Death::kPowerLost);
-      RestartLater(victim);
-      Recover(victim);
-    }
-    wiped->Wipe();
-    if (lags) HealFromMembers(behind);
-    // However often it starts, it is not what it was.
-    for (uint64_t n = world_.Uniform(4); n > 0; --n) {
-      After(world_.Between(std::chrono::seconds(1), std::chrono::seconds(20)), [this, wiped] {
-        wiped->Die(Death::kKilled);
-        RestartLater(wiped);
-      });
-    }
-  });
-}
-
 void Faults::CutFromMembers(Member* member) {
   for (const auto& other : members_) {
     if (other.get() != member) world_.fabric.Cut(member->host(), other->host());
@@ -477,7 +414,10 @@ void Faults::StopAndHeal() {
   world_.fabric.HealAll();
   for (const auto& member : members_) {
     world_.fabric.SetDelay(member->host(), env::Duration(0));
+    // The power cut after a lie, and the rest of an upgrade, may have been still to come.
+    if (damaged_.contains(member->id())) member->Die(Death::kPowerLost);
     member->Restore();
+    if (member->level_max() < world_.newest_program) member->StopCleanly();
     member->Start();
   }
   for (const auto& writer : writers_) writer->Start();

@@ -55,6 +55,9 @@ class Faults {
   void CrashInCall();
   void CrashSeveral();
   void Restart();
+  void StopCleanly(Member* member);
+  void Upgrade();
+  void RollOn();
   void Pause();
   void Isolate();
   void OneWay();
@@ -66,7 +69,12 @@ class Faults {
   void FailedSync();
   void DiskFull();
   void StoreError();
+  // The one member whose disk may lie; none where the promises do not cover that.
+  Member* Liar();
   void BitFlip();
+  void MisdirectedWrite();
+  void LostSyncs();
+  void CutPowerSoon(Member* member);
   void Wipe();
   void ClockJump();
   void Transfer();
@@ -85,8 +93,9 @@ class Faults {
   env::MonotonicTime remembered_from_;  // by members that came lately, too
   Member* aim_ = nullptr;               // the next victim, if it is healthy
   std::map<MemberId, int> impaired_;
-  std::set<MemberId> damaged_;  // bits were flipped, or all is gone: impaired for good
+  std::set<MemberId> damaged_;  // its disk has lied, or all is gone: impaired for good
   std::optional<env::MonotonicTime> whole_since_;  // nobody is impaired
+  bool rolling_ = false;                           // an upgrade is under way
   bool stopped_ = false;
   uint64_t count_ = 0;
 };

@@ -2,10 +2,11 @@
 //
 //   borealis-sim [--seed S | --first S --seeds N [--step K]] [--seconds V] [--keep-going]
 //                [--verbose] [--for REAL_SECONDS] [--plant NAME | --tune NAME]
-//                [--mutants DIRECTORY]
+//                [--mutants DIRECTORY] [--set NAME=NUMBER]...
 //
 // One line a seed, and one for all of them; exit code 1 when a check failed. --plant (a build with
 // planted bugs): until one of the bug's checks finds it. --tune: the same plans without the bug.
+// --set: that field of every plan (Plan::Set).
 #include <malloc.h>
 
 #include <cstdio>
@@ -13,6 +14,7 @@
 #include <ctime>
 #include <string>
 
+#include "tests/sim/allocator.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/simulation.h"
 
@@ -31,12 +33,13 @@ struct Flags {
   std::string tune;  // the plan of that planted bug, without the bug
   std::string mutants = "tests/sim/mutants";
   PlantedBug bug;
+  std::vector<std::pair<std::string, uint64_t>> settings;
 };
 
 [[noreturn]] void Usage() {
   std::fprintf(stderr,
                "usage: borealis-sim [--seed S] [--first S] [--seeds N] [--step K] [--seconds V]"
-               " [--for REAL_SECONDS] [--keep-going] [--verbose]\n");
+               " [--for REAL_SECONDS] [--keep-going] [--verbose] [--set NAME=NUMBER]\n");
   std::exit(2);
 }
 
@@ -67,6 +70,11 @@ Flags ParseFlags(int argc, char** argv) {
       flags.tune = argv[++i];
     } else if (flag == "--mutants" && i + 1 < argc) {
       flags.mutants = argv[++i];
+    } else if (flag == "--set" && i + 1 < argc) {
+      const std::string text = argv[++i];
+      const std::string name = text.substr(0, text.find('='));
+      if (name == text || !Plan().Set(name, 0).ok()) Usage();
+      flags.settings.emplace_back(name, std::strtoull(&text[name.size() + 1], nullptr, 10));
     } else if (flag == "--verbose") {
       flags.verbose = true;
     } else if (flag == "--keep-going") {
@@ -82,8 +90,10 @@ RunResult RunSeed(uint64_t seed, const Flags& flags) {
   Plan plan = Plan::Draw(seed);
   plan.length = std::chrono::seconds(flags.seconds);
   for (const auto& [name, value] : flags.bug.tuning) (void)plan.Set(name, value);
+  for (const auto& [name, value] : flags.settings) (void)plan.Set(name, value);
   const std::clock_t cpu_start = std::clock();
   const env::MonotonicTime start = env::SystemClock().Monotonic();
+  TidyMemory();
   RunResult result;
   {
     const auto log = [](obs::Level, std::string_view line) {
@@ -96,13 +106,14 @@ RunResult RunSeed(uint64_t seed, const Flags& flags) {
   const double cpu = static_cast<double>(std::clock() - cpu_start) / CLOCKS_PER_SEC;
   const double real = static_cast<double>((env::SystemClock().Monotonic() - start).count()) / 1e6;
   std::printf(
-      "seed %llu: %s commits=%llu conflicts=%llu entries=%llu strong_reads=%llu reads=%llu "
+      "seed %llu: %s members=%d commits=%llu conflicts=%llu entries=%llu strong_reads=%llu "
+      "reads=%llu "
       "streamed=%llu faults=%llu snapshots=%llu healthy_rate=%.0f/s gap=%.0fms virtual=%.1fs "
       "real=%.3fs "
       "cpu=%.3fs "
       "speed=%.0fx "
       "trace=%016llx\n",
-      static_cast<unsigned long long>(seed), result.ok ? "ok" : "FAILED",
+      static_cast<unsigned long long>(seed), result.ok ? "ok" : "FAILED", plan.members,
       static_cast<unsigned long long>(result.commits),
       static_cast<unsigned long long>(result.conflicts),
       static_cast<unsigned long long>(result.entries),

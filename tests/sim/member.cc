@@ -31,7 +31,9 @@ Member::~Member() {
 void Member::Start() {
   if (running() || lost_) return;
   ++life_;
-  if (restored_) disk_faulty_ = flipped_ || wiped_;
+  level_max_ = world_.newest_program;
+  world_.level.OnStarted(id_, level_max_);
+  if (restored_) disk_faulty_ = lost_data();
   auto process = std::make_unique<Process>();
   process_ = std::move(process);
   Protect([this] {
@@ -39,7 +41,7 @@ void Member::Start() {
     if (opened.ok()) {
       CheckRecovered();
       process_->replica->Start();
-    } else if (opened.code() == Code::kCorruption && flipped_) {
+    } else if (opened.code() == Code::kCorruption && damaged_) {
       lost_ = true;
       ++world_.faults["damage found at start"];
       throw ProcessDied{opened.ToString()};
@@ -79,6 +81,7 @@ Status Member::Open(Process* p) {
   options.promise_silence_max = world_.plan.promise_silence_max;
   options.window_keys = world_.plan.window_keys;
   options.bucket_bits = 10;
+  options.level_max = level_max_;
   ASSIGN_OR_RETURN(p->replica, replica::Replica::Open(std::move(options), MakeEnvironment(p)));
   p->readers = std::make_unique<env::WorkerPool>("reader", 0, 1);
   // So little that many answers end before all was read that was asked for.
@@ -148,10 +151,15 @@ void Member::RunInOrder(env::MonotonicTime* free, env::Duration most, env::Task 
 }
 
 // What it had decided was committed and durable here; only a disk that lies may forget it, and must
-// say so.
+// say so where it can tell. Where it cannot, the others must do without what it has forgotten.
 void Member::CheckRecovered() {
   const LogIndex last = process_->replica->status().raft.last;
   if (last >= decided_) return;
+  if (forgetful_) {
+    ++world_.faults["end of a log lost"];
+    decided_ = last;
+    return;
+  }
   world_.findings.Fail("recovery", "member ", id_, " had decided entry ", decided_,
                        " and starts with a log that ends at ", last);
 }
@@ -160,6 +168,7 @@ void Member::OnDecided(const raft::Entry& entry, const apply::Decided& decided) 
   world_.trace = (world_.trace ^ decided.entry->verdict_hash ^ id_.value()) * 0x9E3779B97F4A7C15ull;
   if (entry.index > decided_.Next()) ++world_.snapshots;
   decided_ = std::max(decided_, entry.index);
+  world_.level.OnDecided(id_, entry, decided);
   if (world_.one_log.OnDecided(id_, entry, decided) && world_.findings.ok()) {
     // The membership is Raft's: to the state machine it is an entry without effect.
     const bool data = entry.type == raft::EntryType::kData;
@@ -192,14 +201,12 @@ void Member::Stall(env::Duration duration) {
 }
 
 void Member::Guard(env::Task& task) {
-  Protect([&task] {
-    try {
-      task();
-    } catch (const ProcessDied&) {
-      task = nullptr;  // what it holds goes before what that lives on
-      throw;
-    }
-  });
+  try {
+    task();
+  } catch (const ProcessDied& died) {
+    task = nullptr;  // what it holds goes before what that lives on
+    End(died.why);
+  }
   const bool leads = running() && process_->replica != nullptr && process_->replica->is_leader();
   if (std::exchange(leads_, leads) == leads || !leads || !world_.on_leads) return;
   world_.on_leads(id_);
@@ -209,7 +216,6 @@ void Member::Protect(const std::function<void()>& call) {
   try {
     call();
   } catch (const ProcessDied& died) {
-    background_ = false;
     End(died.why);
   }
 }
@@ -217,6 +223,7 @@ void Member::Protect(const std::function<void()>& call) {
 // A process that stopped by itself, or was stopped by its disk. What it wrote is in the page cache,
 // but for what a failed sync threw away.
 void Member::End(const std::string& why) {
+  background_ = false;
   logger_.Info("process ended", {{"why", why}});
   Die(world_.Chance(50) ? Death::kKilled : Death::kPowerLost);
 }
@@ -271,7 +278,7 @@ void Member::OnFatal(uint64_t life, const Status& why) {
     world_.findings.Fail("needless_stop", "member ", id_,
                          " stopped though nothing was wrong with it: ", why.ToString());
   }
-  if (flipped_ && why.code() == Code::kCorruption) {
+  if (damaged_ && why.code() == Code::kCorruption) {
     lost_ = true;
     ++world_.faults["damage found in service"];
   }
@@ -280,7 +287,7 @@ void Member::OnFatal(uint64_t life, const Status& why) {
 
 bool Member::disk_faulty() const {
   const bool over = restored_ && world_.Now() >= excused_until_;
-  return over ? flipped_ || wiped_ : disk_faulty_;
+  return over ? lost_data() : disk_faulty_;
 }
 
 void Member::FailFileCall(FileOp op, uint64_t nth, Status status) {
@@ -329,8 +336,20 @@ bool Member::FlipBit() {
   if (candidates.empty()) return false;
   const auto& [path, bytes] = candidates[world_.Uniform(candidates.size())];
   files_.FlipBit(path, world_.Uniform(bytes), static_cast<int>(world_.Uniform(8)));
-  disk_faulty_ = flipped_ = true;
+  disk_faulty_ = damaged_ = true;
   return true;
+}
+
+void Member::MisdirectWrite() {
+  const auto distance = static_cast<int64_t>(uint64_t{512} << world_.Uniform(8));
+  const int64_t shift = world_.Chance(50) ? distance : -distance;
+  files_.MisdirectNthWrite(1 + world_.Uniform(5), shift);
+  disk_faulty_ = damaged_ = forgetful_ = true;
+}
+
+void Member::IgnoreSyncs() {
+  files_.IgnoreSyncs();
+  disk_faulty_ = damaged_ = forgetful_ = true;
 }
 
 void Member::Restore() {

@@ -33,7 +33,10 @@ class Member {
   // Its data was found damaged, as the faults explain: it stays down.
   bool lost() const { return lost_; }
 
+  // With the newest program.
   void Start();
+  // Of the program that it was last started with.
+  uint32_t level_max() const { return level_max_; }
   void Die(Death how);
   // It left the group: it stays down.
   void Retire();
@@ -52,12 +55,17 @@ class Member {
   void FillDisk();
   // Flips a bit in a file of its log; false when there is none. Only while it is down.
   bool FlipBit();
+  // One of the next writes lands elsewhere; syncs do nothing. It is told of neither.
+  void MisdirectWrite();
+  void IgnoreSyncs();
   // Nothing is left on its disk. Only while it is down. Its peers will have nothing of it any more.
   void Wipe();
   void Restore();
   void JumpWallClock(env::Duration by) { clock_.wall_offset += by; }
   // A fault of its disk is on, or was in this life until a moment ago: it may stop, and say so.
   bool disk_faulty() const;
+  // Its disk has lied or was emptied, in any life.
+  bool lost_data() const { return damaged_ || wiped_; }
 
   // Requires running().
   replica::Replica& replica() { return *process_->replica; }
@@ -122,10 +130,12 @@ class Member {
   bool disk_faulty_ = false;
   bool restored_ = true;              // the faults of its disk are over
   env::MonotonicTime excused_until_;  // for what they have begun
-  bool flipped_ = false;
+  bool damaged_ = false;              // its disk holds something else than it was given
+  bool forgetful_ = false;            // so that the end of its log may be gone without a trace
   bool wiped_ = false;
   bool lost_ = false;
   bool retired_ = false;
+  uint32_t level_max_ = 1;
   LogIndex decided_;  // the last that was decided here, in any life
 
   static constexpr env::Duration kSyncMax{400};

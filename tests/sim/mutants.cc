@@ -33,6 +33,7 @@ constexpr Name kNames[] = {
     {"fenced_writer_commits", Mutant::kFencedWriterCommits},
     {"hand_over_lingers", Mutant::kHandOverLingers},
     {"chunk_not_dooming", Mutant::kChunkNotDooming},
+    {"level_ignores_silent", Mutant::kLevelIgnoresSilent},
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "tests/sim/plan.h"
 
 #include <algorithm>
+#include <map>
 #include <sstream>
 
 #include "common/env/random.h"
@@ -56,70 +57,55 @@ Plan Plan::Draw(uint64_t seed) {
   plan.leader_percent = pick({20, 40, 80});
   plan.ambush_percent = pick({0, 0, 20, 60});
   plan.writers_cut_percent = pick({0, 50, 50, 100});
+  plan.upgrade_weight = pick({0, 0, 4});
+  plan.lie_weight = plan.disk_weight > 0 ? pick({0, 2, 8}) : 0;
   return plan;
 }
 
 Status Plan::Set(const std::string& name, uint64_t value) {
-  const auto ms = std::chrono::milliseconds(value);
-  if (name == "members") {
+  const std::map<std::string, uint64_t*> numbers = {
+      {"window_keys", &window_keys},
+      {"entry_bytes_max", &entry_bytes_max},
+      {"append_bytes_max", &append_bytes_max},
+      {"store_flush_one_in", &store_flush_one_in},
+      {"log_segment_bytes", &log_segment_bytes},
+      {"log_bytes_max", &log_bytes_max},
+      {"keys", &keys},
+      {"crash_weight", &crash_weight},
+      {"network_weight", &network_weight},
+      {"disk_weight", &disk_weight},
+      {"pause_weight", &pause_weight},
+      {"slow_weight", &slow_weight},
+      {"wipe_weight", &wipe_weight},
+      {"replace_weight", &replace_weight},
+      {"leader_weight", &leader_weight},
+      {"leader_percent", &leader_percent},
+      {"ambush_percent", &ambush_percent},
+      {"commits_per_second", &commits_per_second},
+      {"questions", &questions},
+      {"stray_percent", &stray_percent},
+      {"writers_cut_percent", &writers_cut_percent},
+      {"upgrade_weight", &upgrade_weight},
+      {"lie_weight", &lie_weight},
+  };
+  const std::map<std::string, env::Duration*> times = {
+      {"horizon_interval_ms", &horizon_interval},
+      {"fault_every_ms", &fault_every},
+      {"outage_max_ms", &outage_max},
+      {"latency_max_ms", &latency_max},
+      {"round_ms", &round},
+  };
+  if (numbers.contains(name)) {
+    *numbers.at(name) = value;
+  } else if (times.contains(name)) {
+    *times.at(name) = std::chrono::milliseconds(value);
+  } else if (name == "members") {
     members = static_cast<int>(value);
     impaired_max = members / 3;
   } else if (name == "lose_quorum") {
     lose_quorum = value != 0;
-  } else if (name == "window_keys") {
-    window_keys = value;
-  } else if (name == "entry_bytes_max") {
-    entry_bytes_max = value;
-  } else if (name == "append_bytes_max") {
-    append_bytes_max = value;
-  } else if (name == "store_flush_one_in") {
-    store_flush_one_in = value;
-  } else if (name == "log_segment_bytes") {
-    log_segment_bytes = value;
-  } else if (name == "log_bytes_max") {
-    log_bytes_max = value;
-  } else if (name == "horizon_interval_ms") {
-    horizon_interval = ms;
-  } else if (name == "keys") {
-    keys = value;
-  } else if (name == "fault_every_ms") {
-    fault_every = ms;
-  } else if (name == "outage_max_ms") {
-    outage_max = ms;
-  } else if (name == "crash_weight") {
-    crash_weight = value;
-  } else if (name == "network_weight") {
-    network_weight = value;
-  } else if (name == "disk_weight") {
-    disk_weight = value;
-  } else if (name == "pause_weight") {
-    pause_weight = value;
-  } else if (name == "slow_weight") {
-    slow_weight = value;
-  } else if (name == "wipe_weight") {
-    wipe_weight = value;
-  } else if (name == "replace_weight") {
-    replace_weight = value;
-  } else if (name == "leader_weight") {
-    leader_weight = value;
-  } else if (name == "leader_percent") {
-    leader_percent = value;
-  } else if (name == "ambush_percent") {
-    ambush_percent = value;
-  } else if (name == "commits_per_second") {
-    commits_per_second = value;
-  } else if (name == "latency_max_ms") {
-    latency_max = ms;
-  } else if (name == "questions") {
-    questions = value;
-  } else if (name == "stray_percent") {
-    stray_percent = value;
-  } else if (name == "round_ms") {
-    round = ms;
   } else if (name == "inflight_appends") {
     inflight_appends = static_cast<int>(value);
-  } else if (name == "writers_cut_percent") {
-    writers_cut_percent = value;
   } else {
     return InvalidArgument("a plan has no " + name);
   }

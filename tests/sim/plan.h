@@ -53,6 +53,8 @@ struct Plan {
   uint64_t slow_weight = 4;   // of links
   uint64_t leader_weight = 2;
   uint64_t replace_weight = 0;
+  uint64_t upgrade_weight = 0;
+  uint64_t lie_weight = 0;       // misdirected writes, ignored syncs
   uint64_t leader_percent = 40;  // of the faults that hit the leader
   env::Duration outage_max = std::chrono::seconds(6);
   uint64_t ambush_percent = 0;        // of the leaders that have just begun

@@ -50,6 +50,11 @@ void Replacements::Ask() {
     change.promote = {new_->id()};
     change.remove = {old_->id()};
   } else {
+    // The level may have risen without it, as it was not in the group.
+    if (new_->running() && new_->level_max() < world_.newest_program) {
+      new_->StopCleanly();
+      new_->Start();
+    }
     change.add_learners = {{new_->id(), World::AddressOf(new_->id()), ""}};
   }
   // Refused while another change is under way, or the new one has not caught up: asked again.

@@ -1,5 +1,7 @@
 #include "tests/sim/simulation.h"
 
+#include <algorithm>
+
 namespace borealis::sim {
 namespace {
 
@@ -66,6 +68,7 @@ RunResult Simulation::Run() {
   faults_->StopAndHeal();
   DemandProgress();
   DemandReplacement();
+  DemandLevel();
   DemandSteadyWrites();
   RunFor(world_.plan.length - (world_.Now() - start));
   DemandEnd();
@@ -102,6 +105,20 @@ void Simulation::DemandReplacement() {
                        kProgressWithin.count() / 1'000'000, " s a member is still being replaced");
 }
 
+// The newest program's level comes into force, unless a member has lost its data and may not know
+// whom to tell.
+void Simulation::DemandLevel() {
+  for (const auto& member : members_) {
+    if (member->lost_data() && !member->retired()) return;
+  }
+  const auto raised = [this] {
+    return !world_.findings.ok() || world_.level.in_force() == world_.newest_program;
+  };
+  if (world_.time.RunUntil(raised, kProgressWithin)) return;
+  world_.findings.Fail("progress", "all members know a higher level than ", world_.level.in_force(),
+                       ", which is still in force");
+}
+
 // Leadership goes around, again and again, and nothing else is wrong: a commit may wait for the
 // next leader to begin, and for nobody's timeout.
 void Simulation::DemandSteadyWrites() {
@@ -125,7 +142,7 @@ bool Simulation::AllCaughtUp() {
   for (const auto& member : members_) {
     if (member->lost()) continue;
     if (!member->running()) return false;
-    if (member->disk_faulty()) continue;  // bits were flipped: it may be refused for good
+    if (member->disk_faulty()) continue;  // its disk has lied: it may be refused for good
     const auto status = member->replica().status();
     if (status.certified_index != world_.one_log.last() || status.applied != status.certified) {
       return false;
@@ -201,6 +218,7 @@ RunResult Simulation::Result() {
   result.entries = world_.one_log.last().value();
   result.faults = faults_->count();
   result.snapshots = world_.snapshots;
+  result.level = world_.level.in_force();
   result.fault_kinds = world_.faults;
   result.healthy_commits_per_second = healthy_rate_;
   result.longest_gap_ms = static_cast<double>(longest_gap_.count()) / 1000;

@@ -22,6 +22,7 @@ struct RunResult {
   uint64_t streamed = 0;
   uint64_t entries = 0;
   uint64_t faults = 0;
+  uint32_t level = 1;      // at the end
   uint64_t snapshots = 0;  // from which members went on
   std::map<std::string, uint64_t> fault_kinds;
   double healthy_commits_per_second = 0;  // before the first fault
@@ -43,6 +44,7 @@ class Simulation {
   bool RunFor(env::Duration time);
   void DemandProgress();
   void DemandReplacement();
+  void DemandLevel();
   void DemandSteadyWrites();
   void DemandEnd();
   void CompareMembers();

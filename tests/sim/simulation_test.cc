@@ -42,6 +42,29 @@ TEST(Member, AFaultOfItsDiskExcusesItForAMomentMore) {
   EXPECT_TRUE(member.running());
 }
 
+TEST(Member, ALearnerVotesOnlyWhenItHasNamedTheLevel) {
+  Plan plan = Plan::Draw(1);
+  plan.members = 1;
+  World world(plan);
+  obs::LogSink sink(world.time.clock(), [](obs::Level, std::string_view) {});
+  world.sink = &sink;
+  world.newest_program = 2;
+  Member leader(world, MemberId(1)), learner(world, MemberId(2));
+  leader.Start();
+  learner.Start();
+  world.time.RunFor(std::chrono::seconds(1));
+  raft::ConfigChange add, promote;
+  add.add_learners = {{learner.id(), World::AddressOf(learner.id()), ""}};
+  promote.promote = {learner.id()};
+  promote.remove = {leader.id()};
+  ASSERT_TRUE(leader.replica().ChangeMembers(add).ok());
+  world.time.RunFor(std::chrono::seconds(2));
+  leader.replica().OnHealthFrame(learner.id(), wire::EncodeHealth({.level_max = 1}));
+  EXPECT_EQ(leader.replica().ChangeMembers(promote).code(), Code::kUnavailable);
+  world.time.RunFor(std::chrono::seconds(1));  // its own reports say 2
+  EXPECT_TRUE(leader.replica().ChangeMembers(promote).ok());
+}
+
 TEST(Simulation, ASeedRunsAlikeEachTime) {
   const Plan plan = MakePlan(7, {{"members", 6}, {"fault_every_ms", 500}});
   const RunResult once = RunPlan(plan);
@@ -75,6 +98,30 @@ TEST(Simulation, ReplacesMembersWhileLeadersDie) {
                                  {"leader_percent", 90},
                                  {"outage_max_ms", 1500}});
   EXPECT_GT(RunPlan(plan).fault_kinds["member replaced"], 2u);
+}
+
+TEST(Simulation, UpgradesRaiseTheLevel) {
+  for (const uint64_t members : {1, 3, 6}) {
+    const Plan plan = MakePlan(2, {{"members", members},
+                                   {"lose_quorum", 1},
+                                   {"upgrade_weight", 100},
+                                   {"wipe_weight", 0},
+                                   {"fault_every_ms", 500},
+                                   {"outage_max_ms", 500}});
+    EXPECT_GT(RunPlan(plan).level, 1u) << members;
+  }
+}
+
+TEST(Simulation, OneOfSixMayLoseWhatItHasAcknowledged) {
+  uint64_t unnoticed = 0, noticed = 0;
+  for (uint64_t seed = 1; seed <= 12; ++seed) {
+    RunResult result =
+        RunPlan(MakePlan(seed, {{"members", 6}, {"lose_quorum", 0}, {"lie_weight", 100}}));
+    unnoticed += result.fault_kinds["end of a log lost"];
+    noticed += result.fault_kinds["damage found at start"];
+  }
+  EXPECT_GT(unnoticed, 0u);
+  EXPECT_GT(noticed, 0u);
 }
 
 TEST(Simulation, MembersThatWereAwayGoOnFromSnapshots) {

@@ -11,6 +11,7 @@
 #include "common/testing/sim_loop.h"
 #include "common/testing/sim_net.h"
 #include "tests/sim/checks/clients.h"
+#include "tests/sim/checks/level.h"
 #include "tests/sim/checks/one_log.h"
 #include "tests/sim/plan.h"
 
@@ -26,6 +27,7 @@ struct World {
         fabric(time, p.seed * 5 + 2),
         control(time, "control"),
         one_log(findings),
+        level(findings, p.members),
         doubled(findings),
         model(findings, doubled),
         acknowledged(findings, model),
@@ -56,6 +58,7 @@ struct World {
 
   Findings findings;
   OneLog one_log;
+  Level level;
   Doubled doubled;
   Model model;
   Acknowledged acknowledged;
@@ -66,6 +69,7 @@ struct World {
   std::vector<MemberId> group;             // whom writers know; members are replaced
   std::function<void(MemberId)> on_leads;  // called when a member has begun to lead
   std::map<std::string, uint64_t> faults;  // by kind, how many took place
+  uint32_t newest_program = 1;             // its level; whoever starts, starts it
   uint64_t snapshots = 0;                  // from which members went on
   env::MonotonicTime last_commit;          // that any writer was told of
   uint64_t trace = 0;                      // over decided entries

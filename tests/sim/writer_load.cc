@@ -26,7 +26,7 @@ const Bytes& EntryPrefix() {
 // The second index is unique over the number's first half: two rows meet in one entry.
 Bytes EntryOf(uint64_t number) {
   Bytes key = EntryPrefix();
-  PutU64BE(&key, number / 2);
+  PutU32BE(&key, static_cast<uint32_t>(number / 2));
   return key;
 }
 
@@ -136,7 +136,7 @@ void Writer::ScanSomething(Version version) {
 
 Bytes Writer::DrawKey() {
   Bytes key = RowPrefix();
-  PutU64BE(&key, process_->random->Uniform(world_.plan.keys));
+  PutU32BE(&key, static_cast<uint32_t>(process_->random->Uniform(world_.plan.keys)));
   return key;
 }
 
@@ -160,7 +160,7 @@ Bytes Writer::MakeRequest(Version base) {
     const Version at(base.value() > back ? base.value() - back : 0);
     const uint64_t number = random.Uniform(world_.plan.keys);
     Bytes key = RowPrefix();
-    PutU64BE(&key, number);
+    PutU32BE(&key, static_cast<uint32_t>(number));
     const uint64_t what = random.Uniform(20);
     Bytes value;
     PutLogical(&value, txn);
@@ -178,7 +178,7 @@ Bytes Writer::MakeRequest(Version base) {
       builder.AddPoint(AccessKind::kRead, Op::kNone, key, "", at);
     } else if (what < 17) {
       Bytes end = RowPrefix();
-      PutU64BE(&end, number + 1 + random.Uniform(4));
+      PutU32BE(&end, static_cast<uint32_t>(number + 1 + random.Uniform(4)));
       builder.AddReadRange(key, end, at);
     } else if (what < 19) {
       const auto kind = static_cast<AccessKind>(1 + random.Uniform(2));
