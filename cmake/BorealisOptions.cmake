@@ -15,6 +15,8 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
 
 add_compile_options(-Wall -Wextra -Wno-unused-parameter -fno-omit-frame-pointer)
+# Modules are static libraries: nobody replaces their functions at run time, so they may be inlined.
+add_compile_options(-fno-semantic-interposition)
 option(BOREALIS_WERROR "Treat warnings as errors" ON)
 if(BOREALIS_WERROR)
   add_compile_options(-Werror)
@@ -56,8 +58,17 @@ if(BOREALIS_MUTANTS)
   add_compile_definitions(BOREALIS_MUTANTS=1)
 endif()
 
+# The simulator for long runs is optimised as a whole, by a profile of a few seeds (scripts/build).
+set(BOREALIS_PROFILE "" CACHE STRING "generate, use or empty")
+if(BOREALIS_PROFILE)
+  set(profile -fprofile-${BOREALIS_PROFILE}=${CMAKE_SOURCE_DIR}/build/training/profile
+              -fprofile-prefix-path=${CMAKE_BINARY_DIR} -fomit-frame-pointer)
+  add_compile_options(${profile} -Wno-missing-profile)
+  add_link_options(${profile})
+endif()
+
 find_program(CCACHE_PROGRAM ccache)
-if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+if(CCACHE_PROGRAM AND NOT BOREALIS_PROFILE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # base_dir and no hashed directory: clones at different paths share the cache.
   set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
                CCACHE_SLOPPINESS=time_macros ${CCACHE_PROGRAM})
@@ -66,7 +77,7 @@ if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
 endif()
 
 find_program(MOLD_PROGRAM mold)
-if(MOLD_PROGRAM)
+if(MOLD_PROGRAM AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
   add_link_options(-fuse-ld=mold)
 endif()
 add_link_options(-Wl,--as-needed)
