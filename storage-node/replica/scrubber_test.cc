@@ -36,7 +36,8 @@ class ScrubberTest : public ::testing::Test {
     ASSERT_TRUE(made.ok()) << made.status().ToString();
     store_ = std::move(*made);
     for (int i = 0; i < 10; ++i) Write(50, /*flush=*/i % 4 == 0);
-    const SavedState saved(&files_, dir_, log_.get(), store_.get(), {.bucket_bits = 4});
+    const SavedState saved(&files_, dir_, log_.get(), store_.get(), {.bucket_bits = 4},
+                           apply::kLevelMax);
     apply::StateMachine machine({.bucket_bits = 4}, /*recording=*/true);
     ASSERT_TRUE(saved.Write(machine.Save()).ok());
   }
