@@ -32,6 +32,12 @@ ScrubState ScrubOf(const v1::ScrubState& scrub) {
           scrub.read_bytes(), scrub.left_bytes(),    scrub.log_damage()};
 }
 
+uint64_t BacklogOf(const v1::StorageStatusResponse& status) {
+  const auto ahead = [](uint64_t a, uint64_t b) { return a > b ? a - b : 0; };
+  return ahead(status.commit_index(), status.verdict_hash_index()) +
+         ahead(status.certified_version(), status.applied_version());
+}
+
 class GrpcNodes final : public Nodes {
  public:
   GrpcNodes(std::function<void(const std::string&)> on_change,
@@ -150,6 +156,7 @@ class GrpcNodes final : public Nodes {
             beat.durable_index = answer->durable_index();
             beat.applied_version = answer->applied_version();
             beat.room_wanted = answer->room_wanted_bytes();
+            beat.backlog = BacklogOf(*answer);
             beat.group = GroupOf(*answer);
             beat.scrub = ScrubOf(answer->scrub());
             done(beat);

@@ -68,9 +68,20 @@ struct Beat {
   // A member's. What has to be free on its volume for the copy of the data that it needs, and is
   // not; 0: nothing of that kind.
   uint64_t room_wanted = 0;
+  // A member's. What it has in its log and not yet in its store: committed entries that are not
+  // certified, and versions that are not applied.
+  uint64_t backlog = 0;
   Group group;  // a member's
   ScrubState scrub;
 };
+
+// Whether a learner can take a voter's work. The leader looks at its log alone; but commits wait
+// for voters and writers read from them, which must not be while they work through all they have
+// copied.
+inline bool MayVote(const Beat& learner) {
+  constexpr uint64_t kBacklogMax = 4096;
+  return learner.ready && learner.backlog <= kBacklogMax;
+}
 
 // Thread-safe.
 class Nodes {

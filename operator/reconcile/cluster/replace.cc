@@ -260,7 +260,7 @@ Step TakeStep(Run& run, const specs::Member& old, const specs::Member& fresh,
   // A leader that goes hands over first: then nobody waits for an election. But not before it can
   // go: where its zone is preferred the leadership would come back meanwhile. One that is alone
   // leaves by itself.
-  if (learner.lag > kLagMax) return {"it copies the data"};
+  if (learner.lag > kLagMax || !nodes::MayVote(run.Beat(fresh.pod))) return {"it copies the data"};
   const auto voters = std::count_if(group.members.begin(), group.members.end(),
                                     [](const auto& m) { return m.second.role == "voter"; });
   if (leader.beat.member_id == old.id && voters > 1) {

@@ -112,11 +112,13 @@ Result<Step> Grow(Run& run, const Leader& leader) {
     return Step{.doing = "new members are made", .changed = true};
   }
   nodes::MemberChange all;
+  bool may_vote = true;
   for (const specs::Member& member : run.identity.members) {
     if (!member.joining) continue;
     all.promote.push_back(member.id);
-    if (group.members.count(member.id) > 0) continue;
     const nodes::Beat beat = run.Beat(member.pod);
+    may_vote &= nodes::MayVote(beat);
+    if (group.members.count(member.id) > 0) continue;
     if (!beat.answered || beat.silence > nodes::kSuspectAfter) return Step{member.pod + " starts"};
     nodes::MemberChange one;
     one.add = member.id;
@@ -126,7 +128,7 @@ Result<Step> Grow(Run& run, const Leader& leader) {
                 run.context.nodes.ChangeMembers(leader.address, one)};
   }
   return Step{"the new members copy the data",
-              run.context.nodes.ChangeMembers(leader.address, all)};
+              may_vote ? run.context.nodes.ChangeMembers(leader.address, all) : Status::Ok()};
 }
 
 std::set<uint64_t> ReadyMembers(const Run& run, const nodes::Group& group) {

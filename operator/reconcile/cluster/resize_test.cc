@@ -82,6 +82,18 @@ TEST_F(ResizeTest, ThreeBecomeSixByOneChangeOfTheVoters) {
   }
 }
 
+TEST_F(ResizeTest, NewMembersVoteOnlyWhenTheyHaveAppliedWhatTheyCopied) {
+  Resize(6);
+  Steps(2);
+  nodes_.beats.at("shop-storage-zone-b-5").backlog = 100'000;
+  Steps(8);
+  EXPECT_EQ(nodes_.group.members.size(), 6u);
+  EXPECT_EQ(Voters(), 3u);
+  nodes_.beats.at("shop-storage-zone-b-5").backlog = 100;
+  Steps(2);
+  EXPECT_EQ(Voters(), 6u);
+}
+
 TEST_F(ResizeTest, ChangedBackBeforeTheyVoteTheNewOnesGo) {
   Resize(6);
   Steps(4);
