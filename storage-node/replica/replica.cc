@@ -452,14 +452,17 @@ Status Replica::TransferLeadership(MemberId target) {
   if (alone_) return InvalidArgument("there is no other member");
   if (!target) {
     const raft::RaftStatus status = raft_->status();
-    LogIndex best;
+    std::pair<bool, LogIndex> best;
     const std::vector<MemberId>& voters = status.config.config.voters;
     for (const raft::PeerStatus& peer : status.peers) {
       const bool stays = std::find(voters.begin(), voters.end(), peer.id) != voters.end();
       if (!stays || peer.state != raft::PeerState::kReplicate || !InContact(peer.id)) continue;
-      if (!target || peer.match > best) {
+      // One that reaches no majority ends this term and cannot begin the next: nobody leads until a
+      // timeout. Only who hears a majority reports a commit time; at the very start nobody does.
+      const bool electable = health_.CommitTimeUnder(peer.id, env_.clock->Monotonic()).has_value();
+      if (const std::pair rank(electable, peer.match); !target || rank > best) {
         target = peer.id;
-        best = peer.match;
+        best = rank;
       }
     }
     if (!target) return Unavailable("no other member is in contact");

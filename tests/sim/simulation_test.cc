@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+
 namespace borealis::sim {
 namespace {
 
@@ -63,6 +65,32 @@ TEST(Member, ALearnerVotesOnlyWhenItHasNamedTheLevel) {
   EXPECT_EQ(leader.replica().ChangeMembers(promote).code(), Code::kUnavailable);
   world.time.RunFor(std::chrono::seconds(1));  // its own reports say 2
   EXPECT_TRUE(leader.replica().ChangeMembers(promote).ok());
+}
+
+TEST(Member, LeadershipIsNotHandedToOneThatReachesOnlyTheLeader) {
+  World world{Plan()};
+  obs::LogSink sink(world.time.clock(), [](obs::Level, std::string_view) {});
+  world.sink = &sink;
+  std::deque<Member> members;
+  for (const MemberId id : world.group) members.emplace_back(world, id).Start();
+  world.time.RunFor(std::chrono::seconds(2));
+  Member& leader = members.at(members[0].replica().leader().value() - 1);
+  const Member& first = members[&leader == &members[0] ? 1 : 0];  // of equals, it would be taken
+  for (const Member& other : members) {
+    if (&other != &leader && &other != &first) world.fabric.Cut(first.host(), other.host());
+  }
+  world.time.RunFor(std::chrono::seconds(2));
+  ASSERT_TRUE(leader.replica().TransferLeadership(MemberId()).ok());
+  world.time.RunFor(std::chrono::milliseconds(50));
+  EXPECT_NE(leader.replica().leader(), MemberId());
+  EXPECT_NE(leader.replica().leader(), leader.id());
+}
+
+// Found the above, right after a partition had healed.
+TEST(Simulation, Seed5418) {
+  Plan plan = MakePlan(5418, {{"members", 6}});
+  plan.length = Plan().length;
+  RunPlan(plan);
 }
 
 TEST(Simulation, ASeedRunsAlikeEachTime) {
