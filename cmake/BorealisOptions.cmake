@@ -34,6 +34,8 @@ if(BOREALIS_SANITIZE)
   if(BOREALIS_SANITIZE STREQUAL "address")
     add_compile_options(-fsanitize=undefined -fno-sanitize-recover=undefined)
     add_link_options(-fsanitize=undefined)
+  else()
+    add_compile_options(-O1)  # builds sooner, and its reports have more of the stack
   endif()
 endif()
 
