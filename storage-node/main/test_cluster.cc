@@ -184,6 +184,7 @@ void TestCluster::Start(int member) {
   }
   args.insert(args.end(), extra_flags_.begin(), extra_flags_.end());
   if (flag_of_member_.contains(member)) args.push_back(flag_of_member_.at(member));
+  const std::lock_guard lock(pids_mu_);
   pids_[member] = Spawn(args, folder_ + "/" + std::to_string(member) + ".log");
 }
 
@@ -202,6 +203,7 @@ void TestCluster::Kill(int member, int signal) {
 
 int TestCluster::WaitForExit(int member, int seconds) {
   const int code = Await(pids_.at(member), seconds);
+  const std::lock_guard lock(pids_mu_);
   if (code != -1) pids_.erase(member);
   return code;
 }

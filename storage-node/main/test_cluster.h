@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,10 @@ class TestCluster {
   int StartNewMember();
   void Kill(int member, int signal);              // and waits for the end
   int WaitForExit(int member, int seconds = 10);  // the exit code, 128 + signal, or -1 in time
-  bool running(int member) const { return pids_.contains(member); }
+  bool running(int member) const {
+    const std::lock_guard lock(pids_mu_);
+    return pids_.contains(member);
+  }
 
   // A new connection, trying for `seconds`.
   std::unique_ptr<TestClient> Client(int member, int seconds = 10);
@@ -57,7 +61,9 @@ class TestCluster {
   ClusterId cluster_;
   std::string folder_;
   std::vector<uint16_t> ports_;  // three a member
+  // The test's own thread changes it, under pids_mu_; those of a load ask running().
   std::map<int, pid_t> pids_;
+  mutable std::mutex pids_mu_;
   friend class TestWriter;
   env::AsioLoop loop_;
   std::unique_ptr<tls::TestFiles> tls_files_;

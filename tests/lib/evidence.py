@@ -22,7 +22,8 @@ def linked_by(module):
 
 def tested_commit(code=DATA_PLANE):
     """The last commit that touched what runs (unit tests, fuzz targets and plans for planted bugs don't); with `+` when files differ from it."""
-    code = (*code, ":(exclude,glob)**/*_test.cc", ":(exclude,glob)**/*_fuzz.cc", ":(exclude)tests/sim/mutants/")
+    code = (*code, ":(exclude,glob)**/*_test.cc", ":(exclude,glob)**/*_fuzz.cc", ":(exclude)tests/sim/mutants/",
+            ":(exclude,glob)storage-node/main/test_*")
     changed = subprocess.run(["git", "-C", ROOT, "status", "--porcelain", "--", *code], check=True, capture_output=True,
                              text=True).stdout
     commit = subprocess.run(["git", "-C", ROOT, "rev-list", "-1", "--abbrev-commit", "HEAD", "--", *code], check=True,
