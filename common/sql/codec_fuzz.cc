@@ -37,6 +37,12 @@ void Key(ByteReader* in) {
   ByteView more = again;
   Datum same;
   BOREALIS_CHECK(sql::DecodeKeyColumn(column, &more, &same).ok() && more.empty());
+  if (column.type.oid == sql::oid::kBpchar && !value.is_null()) {
+    // Blanks at the end mean nothing in this type, and a key is written without them.
+    const ByteView text = value.string_value();
+    BOREALIS_CHECK(same.string_value() == text.substr(0, text.find_last_not_of(' ') + 1));
+    return;
+  }
   BOREALIS_CHECK(Encoded(same) == Encoded(value));
 }
 
