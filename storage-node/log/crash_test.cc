@@ -64,7 +64,7 @@ class CrashRun {
       Attempt(batch);
       if (!log->WriteBatch(batch).ok()) return;
       acked_++;
-      log->PrepareSpare(4096);
+      log->PrepareSpare();
       if (random_.Uniform(30) == 0 && !Reset(log)) return;
       if (random_.Uniform(4) != 0) continue;
       // As raft does it: only what is committed for sure is trimmed.

@@ -40,8 +40,8 @@ StoredConfig Log::ConfigAt(LogIndex index) const {
 Status Log::ResetTo(LogIndex index, Term term, const StoredConfig& config) {
   return impl_->ResetTo(index, term, config);
 }
-void Log::PrepareSpare(size_t bytes) {
-  impl_->PrepareSpare(bytes);
+void Log::PrepareSpare() {
+  impl_->PrepareSpare();
 }
 LogIndex Log::FirstIndex() const {
   return impl_->FirstIndex();
@@ -167,7 +167,7 @@ uint64_t Log::Impl::DiskBytes() const {
   std::lock_guard lock(mu_);
   uint64_t bytes = 0;
   for (const Segment& segment : segments_) bytes += segment.file_bytes;
-  return bytes + spare_bytes_.load();
+  return bytes + spares_.bytes();
 }
 
 std::vector<SealedSegment> Log::Impl::SealedSegments() const {

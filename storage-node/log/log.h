@@ -133,13 +133,12 @@ class Log : public raft::LogReader {
   // first membership: ResetTo(0, 0, {0, ...}).
   Status ResetTo(LogIndex index, Term term, const StoredConfig& config);
 
-  // True while the active segment is more than a quarter full and the file for the next one is not
-  // there.
+  // Whether the file for the next segment lags behind what was written to this one.
   bool SpareWanted() const;
-  // If so: zero-fills a bit of it (at least `bytes`, in small synced steps), so that beginning the
-  // next segment will cost no more than its header. One thread at a time, which may run beside a
-  // writing one. A failure is no error: the file is then made when it is needed, and that may fail.
-  void PrepareSpare(size_t bytes);
+  // If so: zero-fills that much of it, so that beginning the next segment will cost no more than
+  // its header. From any thread, beside a writing one. A failure is no error: the file is then made
+  // when it is needed, and that may fail.
+  void PrepareSpare();
 
   // raft::LogReader. Reads check each record's CRC: kCorruption with file and offset.
   LogIndex FirstIndex() const override;

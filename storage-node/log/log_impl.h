@@ -15,6 +15,7 @@
 #include "common/env/file.h"
 #include "storage-node/log/format.h"
 #include "storage-node/log/log.h"
+#include "storage-node/log/spares.h"
 
 namespace borealis::log {
 
@@ -47,8 +48,8 @@ class Log::Impl {
   LogIndex FirstSegmentEnd() const;
   StoredConfig ConfigAt(LogIndex index) const;
   Status ResetTo(LogIndex index, Term term, const StoredConfig& config);
-  bool SpareWanted() const { return spare_wanted_.load(); }
-  void PrepareSpare(size_t bytes);
+  bool SpareWanted() const { return spares_.Due(); }
+  void PrepareSpare() { spares_.Fill(); }
 
   LogIndex FirstIndex() const;
   LogIndex LastIndex() const;
@@ -124,12 +125,7 @@ class Log::Impl {
   Result<std::shared_ptr<env::File>> PlaceSegment(const SegmentHeader& header, ByteView bytes);
   Status WriteReset(LogIndex index, Term term, const StoredConfig& config);
   Status DropSegmentsBelow(LogIndex index);
-  void AskForSpare();
-  bool FillSpare(size_t bytes);
-  Result<std::string> TakeSpare(uint64_t bytes);
-  Status Recycle(const Segment& segment);
   std::string PathOf(uint64_t sequence) const;
-  std::string SparePath(uint64_t number) const;
 
   // Constant after Open.
   env::FileSystem* const fs_;
@@ -146,20 +142,8 @@ class Log::Impl {
   raft::HardState hard_state_;
   std::map<MemberId, raft::PeerMemory> peer_memory_;
 
-  // Set by the writer as its segment fills up, cleared once there is a spare or it cannot be made;
-  // with the latter the writer asks again in the next segment.
-  std::atomic<bool> spare_wanted_{false};
-  bool spare_asked_ = false;  // the writer's: in this segment
-  std::atomic<uint64_t> spare_bytes_{0};
-  std::mutex spare_mu_;             // guards what follows; before mu_
-  std::deque<std::string> spares_;  // ready for use
-  uint64_t next_spare_ = 1;
-  std::unique_ptr<env::File> filling_;  // the spare being zero-filled
-  std::string filling_path_;
-  uint64_t filled_ = 0;
-  uint64_t fill_synced_ = 0;
-
   mutable Counters counters_;
+  Spares spares_{fs_, &options_, &counters_};
 
   mutable std::mutex mu_;
   std::deque<Segment> segments_;    // sequences rise by one; the last one is written to

@@ -434,7 +434,7 @@ TEST(LogErrors, FullDisk) {
     batch.entries = {MakeEntry(1, i, 1000)};
     status = log->WriteBatch(batch);
     written += status.ok();
-    log->PrepareSpare(1000);
+    log->PrepareSpare();
   }
   EXPECT_EQ(status.code(), Code::kResourceExhausted);
   log.reset();
@@ -594,7 +594,7 @@ TEST(Log, WorksOnRealFiles) {
       Batch batch;
       batch.entries = {MakeEntry(boot, (boot - 1) * 100 + i, 1500)};
       ASSERT_TRUE(log->WriteBatch(batch).ok());
-      log->PrepareSpare(1500);
+      log->PrepareSpare();
     }
     ASSERT_TRUE(log->TrimPrefix(LogIndex(boot * 100 - 50)).ok());
     uint64_t first = log->FirstIndex().value();

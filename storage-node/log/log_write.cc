@@ -10,8 +10,6 @@ namespace {
 
 // Below this a copy costs less than another part of a gathering write.
 constexpr size_t kCopyBytesMax = 1024;
-constexpr size_t kFillStepBytes = 64u << 10;
-constexpr size_t kFillSyncBytes = 1u << 20;
 
 // The smallest i with value < unit << i, at most `last`.
 size_t Bucket(uint64_t value, uint64_t unit, size_t last) {
@@ -28,10 +26,6 @@ size_t Align(size_t bytes, size_t to) {
 
 std::string Log::Impl::PathOf(uint64_t sequence) const {
   return env::JoinPath(options_.dir, SegmentName(sequence));
-}
-
-std::string Log::Impl::SparePath(uint64_t number) const {
-  return env::JoinPath(options_.dir, "spare-" + std::to_string(number));
 }
 
 Status Log::Impl::CheckBatches(const std::vector<const Batch*>& batches) const {
@@ -108,7 +102,7 @@ Status Log::Impl::WriteRun(const std::vector<const Batch*>& batches) {
                                [](const Batch* batch) { return batch->must_sync; });
   if (must_sync && !MutantIs(Mutant::kAcknowledgeBeforeFsync)) RETURN_IF_ERROR(SyncActive());
   Publish(batches, encoded);
-  AskForSpare();
+  spares_.OnWritten(offset_);
   return Status::Ok();
 }
 
@@ -270,7 +264,6 @@ Status Log::Impl::BeginSegment(size_t batch_bytes) {
   }
   offset_ = durable_offset_ = kSegmentHeaderBytes;
   chain_ = ChainStart(encoded);
-  spare_asked_ = false;
   return Status::Ok();
 }
 
@@ -295,7 +288,7 @@ SegmentHeader Log::Impl::NextHeader(size_t batch_bytes) const {
 // A segment file whose durable beginning is `bytes`, under its own name.
 Result<std::shared_ptr<env::File>> Log::Impl::PlaceSegment(const SegmentHeader& header,
                                                            ByteView bytes) {
-  ASSIGN_OR_RETURN(std::string spare, TakeSpare(header.file_bytes));
+  ASSIGN_OR_RETURN(std::string spare, spares_.Take(header.file_bytes));
   ASSIGN_OR_RETURN(std::shared_ptr<env::File> prepared,
                    fs_->Open(spare, env::OpenMode::kReadWrite));
   RETURN_IF_ERROR(prepared->Write(0, bytes));
@@ -307,85 +300,6 @@ Result<std::shared_ptr<env::File>> Log::Impl::PlaceSegment(const SegmentHeader& 
   ASSIGN_OR_RETURN(std::shared_ptr<env::File> file,
                    fs_->Open(path, env::OpenMode::kReadWriteDirect));
   return file;
-}
-
-Result<std::string> Log::Impl::TakeSpare(uint64_t bytes) {
-  std::lock_guard lock(spare_mu_);
-  if (bytes == options_.segment_bytes && !spares_.empty()) {
-    std::string path = spares_.front();
-    spares_.pop_front();
-    spare_bytes_ -= bytes;
-    return path;
-  }
-  std::string path = SparePath(next_spare_++);
-  auto made = fs_->CreateZeroFilled(path, bytes);
-  if (!made.ok()) return made.status();
-  counters_.segments_created++;
-  return path;
-}
-
-void Log::Impl::AskForSpare() {
-  if (spare_asked_ || offset_ < segments_.back().file_bytes / 4) return;
-  spare_asked_ = true;
-  std::lock_guard lock(spare_mu_);
-  spare_wanted_ = spares_.empty();
-}
-
-void Log::Impl::PrepareSpare(size_t bytes) {
-  if (!spare_wanted_.load()) return;
-  std::lock_guard lock(spare_mu_);
-  if (spares_.empty() && !FillSpare(bytes)) {
-    filling_.reset();
-    (void)fs_->Remove(filling_path_);
-    spare_wanted_ = false;
-  }
-  if (!spares_.empty()) spare_wanted_ = false;
-}
-
-// False when the spare cannot be made. Four times what is written, beginning at a quarter of the
-// segment: ready when it is half full.
-bool Log::Impl::FillSpare(size_t bytes) {
-  if (!filling_) {
-    filling_path_ = SparePath(next_spare_++);
-    auto file = fs_->Open(filling_path_, env::OpenMode::kCreate);
-    if (!file.ok()) return false;
-    filling_ = std::move(file).value();
-    filled_ = fill_synced_ = 0;
-  }
-  static const Bytes kZeros(kFillStepBytes, '\0');
-  uint64_t until =
-      std::min<uint64_t>(options_.segment_bytes, filled_ + std::max(bytes * 4, kFillStepBytes));
-  while (filled_ < until) {
-    size_t step = std::min<uint64_t>(kZeros.size(), until - filled_);
-    if (!filling_->Write(filled_, ByteView(kZeros).substr(0, step)).ok()) return false;
-    filled_ += step;
-  }
-  bool complete = filled_ == options_.segment_bytes;
-  if (complete || filled_ - fill_synced_ >= kFillSyncBytes) {
-    if (!filling_->Sync().ok()) return false;
-    fill_synced_ = filled_;
-  }
-  if (!complete) return true;
-  filling_.reset();
-  spares_.push_back(filling_path_);
-  spare_bytes_ += options_.segment_bytes;
-  counters_.segments_created++;
-  return true;
-}
-
-Status Log::Impl::Recycle(const Segment& segment) {
-  std::string path = PathOf(segment.sequence);
-  std::lock_guard lock(spare_mu_);
-  if (segment.file_bytes != options_.segment_bytes ||
-      spares_.size() >= options_.spare_segments_max) {
-    return fs_->Remove(path);
-  }
-  std::string spare = SparePath(next_spare_++);
-  RETURN_IF_ERROR(fs_->Rename(path, spare));
-  spares_.push_back(spare);
-  spare_bytes_ += segment.file_bytes;
-  counters_.segments_recycled++;
-  return Status::Ok();
 }
 
 // Oldest first, each durable before the next, so that a crash leaves a gapless run of segments. The
@@ -425,7 +339,7 @@ Status Log::Impl::DropSegmentsBelow(LogIndex index) {
       oldest = std::move(segments_.front());
       segments_.pop_front();
     }
-    RETURN_IF_ERROR(Recycle(oldest));
+    RETURN_IF_ERROR(spares_.Recycle(PathOf(oldest.sequence), oldest.file_bytes));
     RETURN_IF_ERROR(fs_->SyncDir(options_.dir));
   }
   return Status::Ok();
@@ -475,7 +389,6 @@ Status Log::Impl::WriteReset(LogIndex index, Term term, const StoredConfig& conf
   }
   offset_ = durable_offset_ = kSegmentHeaderBytes;
   chain_ = ChainStart(bytes);
-  spare_asked_ = false;
   const Encoded first = Encode({});
   BOREALIS_CHECK(first.parts.empty());
   bytes += first.heads;

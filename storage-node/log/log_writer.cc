@@ -27,7 +27,9 @@ class LogWriter::Impl {
         threaded_(threaded),
         options_(std::move(options)),
         alive_(std::make_shared<Impl*>(this)) {
-    if (threaded) thread_ = env::Thread("log-writer", [this] { Run(); });
+    if (!threaded) return;
+    thread_ = env::Thread("log-writer", [this] { Run(); });
+    spare_thread_ = env::Thread("log-spare", [this] { PrepareSpares(); });
   }
 
   void Append(Batch batch, Done done) {
@@ -94,9 +96,11 @@ class LogWriter::Impl {
       std::lock_guard lock(mu_);
       stopped_ = true;
       work_.notify_all();
+      spare_.notify_all();
       room_.notify_all();
     }
     if (thread_.joinable()) thread_.Join();
+    if (spare_thread_.joinable()) spare_thread_.Join();
     *alive_ = nullptr;
     std::unique_lock lock(mu_);
     if (options_.post) DrainInline(&lock);
@@ -138,7 +142,8 @@ class LogWriter::Impl {
   void EndTurn() {
     writing_ = false;
     idle_.notify_all();
-    if (!queue_.empty() || log_->SpareWanted()) work_.notify_one();
+    if (!queue_.empty()) work_.notify_one();
+    if (log_->SpareWanted()) spare_.notify_one();
   }
 
   // Takes a group off the queue, writes it, and tells. Requires that nobody writes and the queue is
@@ -165,31 +170,34 @@ class LogWriter::Impl {
     for (const Item& item : group) {
       if (item.done) item.done(status);
     }
-    if (!threaded_) log_->PrepareSpare(bytes);
+    if (!threaded_) log_->PrepareSpare();
     lock->lock();
     for (const Item& item : group) {
       if (item.waiter != nullptr) *item.waiter = {true, status};
     }
     queue_bytes_ -= bytes;
-    spare_due_bytes_ += bytes;
     room_.notify_all();
     EndTurn();
   }
 
-  bool SpareDue() const { return spare_due_bytes_ > 0 && log_->SpareWanted(); }
+  // Not on the writer's thread: commits would wait for it, and under a steady load it for them.
+  void PrepareSpares() {
+    std::unique_lock lock(mu_);
+    while (true) {
+      spare_.wait(lock, [this] { return stopped_ || log_->SpareWanted(); });
+      if (stopped_) return;
+      lock.unlock();
+      log_->PrepareSpare();
+      lock.lock();
+    }
+  }
 
   void Run() {
     std::unique_lock lock(mu_);
     while (true) {
-      work_.wait(lock, [this] { return stopped_ || (!queue_.empty() && !writing_) || SpareDue(); });
+      work_.wait(lock, [this] { return stopped_ || (!queue_.empty() && !writing_); });
       if (!queue_.empty() && !writing_) {
         WriteSome(&lock);
-      } else if (!stopped_ && SpareDue()) {
-        // Beside the writer, who may be another thread; in steps of a millisecond or so.
-        size_t bytes = std::exchange(spare_due_bytes_, 0);
-        lock.unlock();
-        log_->PrepareSpare(bytes);
-        lock.lock();
       } else if (stopped_ && queue_.empty()) {
         return;
       } else {
@@ -202,15 +210,16 @@ class LogWriter::Impl {
   const bool threaded_;
   const WriterOptions options_;
   env::Thread thread_;
+  env::Thread spare_thread_;
   Status failed_;  // of the one who has the writer's role
 
   mutable std::mutex mu_;
-  std::condition_variable work_;  // something to write, or stopping
-  std::condition_variable idle_;  // a turn has ended
-  std::condition_variable room_;  // the queue became shorter
+  std::condition_variable work_;   // something to write, or stopping
+  std::condition_variable idle_;   // a turn has ended
+  std::condition_variable room_;   // the queue became shorter
+  std::condition_variable spare_;  // wanted, or stopping
   std::deque<Item> queue_;
-  size_t queue_bytes_ = 0;      // with what is being written
-  size_t spare_due_bytes_ = 0;  // written since the last look at the spare
+  size_t queue_bytes_ = 0;  // with what is being written
   bool writing_ = false;
   bool stopped_ = false;
   bool posted_ = false;  // a task of RunPosted will come

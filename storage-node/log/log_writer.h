@@ -26,7 +26,8 @@ class LogWriter {
  public:
   using Done = std::function<void(const Status&)>;
 
-  // `log` is borrowed. With `threaded` a thread "log-writer" is started.
+  // `log` is borrowed. With `threaded` two threads are started: "log-writer", and "log-spare" for
+  // Log::PrepareSpare.
   LogWriter(Log* log, bool threaded, WriterOptions options = {});
   ~LogWriter();  // Stop()
 
@@ -47,7 +48,7 @@ class LogWriter {
   // Log::ResetTo between two writes.
   Status ResetTo(LogIndex index, Term term, const StoredConfig& config);
 
-  // Writes what is queued, then joins the thread. Idempotent.
+  // Writes what is queued, then joins the threads. Idempotent.
   void Stop();
 
  private:

@@ -1,6 +1,7 @@
 #include "storage-node/log/log_writer.h"
 
 #include <condition_variable>
+#include <future>
 #include <mutex>
 
 #include "common/env/thread.h"
@@ -67,6 +68,87 @@ TEST(LogWriter, BatchesThatWaitShareOneSync) {
   EXPECT_EQ(done, (std::vector<uint64_t>{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}));
   EXPECT_EQ(log->LastIndex(), LogIndex(10));
   EXPECT_EQ(log->counters().batches.load(), 2u);
+}
+
+// Whoever opens a spare waits at the gate, and holds up nobody else.
+struct SlowSpares : SimFileSystem {
+  Result<std::unique_ptr<env::File>> Open(const std::string& path, env::OpenMode mode) override {
+    if (gate != nullptr && path.starts_with("/log/spare-")) gate->Wait();
+    return SimFileSystem::Open(path, mode);
+  }
+  Gate* gate = nullptr;
+};
+
+// Segments of 8 MiB, batches of 16 KiB.
+class LogWriterSpare : public ::testing::Test {
+ protected:
+  static constexpr uint64_t kSegment = 8 << 20;
+  LogWriterSpare() {
+    Options options = TestOptions();
+    options.segment_bytes = kSegment;
+    log_ = MustOpen(&fs_, options);
+  }
+  Batch Next() { return MakeBatch(1, ++index_, 1, 16 << 10); }
+  void WriteUpTo(LogWriter* writer, uint64_t bytes) {
+    while (log_->counters().bytes < bytes) ASSERT_TRUE(writer->AppendSync(Next()).ok());
+  }
+  uint64_t SpareBytes() {
+    uint64_t bytes = 0;
+    const auto names = fs_.ListDir("/log");
+    for (const std::string& name : *names) {
+      if (name.starts_with("spare-")) bytes += fs_.ReadFile("/log/" + name)->size();
+    }
+    return bytes;
+  }
+
+  SlowSpares fs_;
+  std::unique_ptr<Log> log_;
+  uint64_t index_ = 0;
+};
+
+TEST_F(LogWriterSpare, IsNotFilledAllAtOnce) {
+  Gate gate;
+  fs_.gate = &gate;
+  LogWriter writer(log_.get(), /*threaded=*/true);
+  WriteUpTo(&writer, kSegment * 5 / 16);
+  gate.AwaitWaiter();
+  gate.Open();
+  writer.Stop();
+  EXPECT_GT(SpareBytes(), 0u);
+  EXPECT_LE(SpareBytes(), kSegment / 4);
+}
+
+TEST_F(LogWriterSpare, HoldsUpNoAppend) {
+  Gate gate;
+  fs_.gate = &gate;
+  std::promise<Status> done;
+  LogWriter writer(log_.get(), /*threaded=*/true);
+  WriteUpTo(&writer, kSegment / 2);
+  gate.AwaitWaiter();
+  writer.Append(Next(), [&](const Status& status) { done.set_value(status); });
+  EXPECT_EQ(done.get_future().wait_for(std::chrono::seconds(5)), std::future_status::ready);
+  gate.Open();
+}
+
+TEST_F(LogWriterSpare, IsReadyBeforeItIsNeeded) {
+  LogWriter writer(log_.get(), /*threaded=*/false);
+  for (uint64_t full = 0; full < 2; ++full) {
+    WriteUpTo(&writer, full * kSegment + kSegment * 7 / 8);
+    EXPECT_EQ(SpareBytes(), kSegment);
+    EXPECT_EQ(log_->counters().segments_created, full + 2);
+  }
+}
+
+TEST_F(LogWriterSpare, IsFinishedWhenItIsNeededEarly) {
+  LogWriter writer(log_.get(), /*threaded=*/false);
+  WriteUpTo(&writer, kSegment * 3 / 8);
+  ASSERT_GT(SpareBytes(), 0u);
+  ASSERT_TRUE(log_->WriteBatch(MakeBatch(1, ++index_, 1, kSegment * 3 / 4)).ok());
+  EXPECT_EQ(SpareBytes(), 0u);
+  writer.Stop();
+  log_.reset();
+  fs_.Crash();
+  EXPECT_EQ(MustOpen(&fs_)->LastIndex(), LogIndex(index_));
 }
 
 TEST(LogWriter, InlineAndQueuedWritesKeepTheirOrder) {

@@ -14,7 +14,6 @@ namespace borealis::log {
 namespace {
 
 constexpr char kMetaName[] = "meta";
-constexpr char kSparePrefix[] = "spare-";
 
 }  // namespace
 
@@ -46,19 +45,7 @@ Status Log::Impl::ListSegments(std::vector<uint64_t>* sequences) {
   ASSIGN_OR_RETURN(std::vector<std::string> names, fs_->ListDir(options_.dir));
   for (const std::string& name : names) {
     if (auto sequence = SequenceOfName(name)) sequences->push_back(*sequence);
-    if (name.rfind(kSparePrefix, 0) != 0) continue;
-    uint64_t number = std::strtoull(name.c_str() + sizeof(kSparePrefix) - 1, nullptr, 10);
-    next_spare_ = std::max(next_spare_, number + 1);
-    std::string path = env::JoinPath(options_.dir, name);
-    ASSIGN_OR_RETURN(std::unique_ptr<env::File> file, fs_->Open(path, env::OpenMode::kRead));
-    ASSIGN_OR_RETURN(uint64_t size, file->Size());
-    file.reset();
-    if (size == options_.segment_bytes && spares_.size() < options_.spare_segments_max) {
-      spares_.push_back(path);
-      spare_bytes_ += size;
-    } else {
-      RETURN_IF_ERROR(fs_->Remove(path));
-    }
+    RETURN_IF_ERROR(spares_.Adopt(name));
   }
   std::sort(sequences->begin(), sequences->end());
   return Status::Ok();
