@@ -182,6 +182,16 @@ TEST(ClientTest, SendsPathTokenAndABoundForWrites) {
       << requests[1];
 }
 
+TEST(Base64Test, DecodesAllOrNothing) {
+  EXPECT_EQ(*DecodeBase64(""), "");
+  EXPECT_EQ(*DecodeBase64("Zg=="), "f");  // RFC 4648, section 10
+  EXPECT_EQ(*DecodeBase64("Zm9v\r\nYmE=\n"), "fooba");
+  EXPECT_EQ(*DecodeBase64(std::string(4000, 'A')), std::string(3000, '\0'));
+  for (const char* bad : {"Zm9vY", "Zm9v-Zm9v", "Zm*v", "Zg==Zm9v", "====", "\xff"}) {
+    EXPECT_EQ(DecodeBase64(bad).code(), Code::kInvalidArgument) << bad;
+  }
+}
+
 TEST(ClientTest, CodesOfRefusals) {
   const std::pair<std::string, Code> cases[] = {
       {Refusal(404, "NotFound"), Code::kNotFound},

@@ -1,5 +1,7 @@
+#include <openssl/evp.h>
 #include <yaml-cpp/yaml.h>
 
+#include <climits>
 #include <cstdlib>
 
 #include "operator/kube/client.h"
@@ -63,32 +65,22 @@ Result<Config> FromYaml(const YAML::Node& root, env::FileSystem& files) {
 }  // namespace
 
 Result<std::string> DecodeBase64(const std::string& text) {
-  std::string out;
-  uint32_t bits = 0;
-  int count = 0;
-  for (const char c : text) {
-    int value;
-    if (c >= 'A' && c <= 'Z')
-      value = c - 'A';
-    else if (c >= 'a' && c <= 'z')
-      value = c - 'a' + 26;
-    else if (c >= '0' && c <= '9')
-      value = c - '0' + 52;
-    else if (c == '+')
-      value = 62;
-    else if (c == '/')
-      value = 63;
-    else if (c == '=' || c == '\n' || c == '\r' || c == ' ')
-      continue;
-    else
-      return InvalidArgument("not base64");
-    bits = (bits << 6 | static_cast<uint32_t>(value)) & 0xffffff;
-    count += 6;
-    if (count >= 8) {
-      count -= 8;
-      out.push_back(static_cast<char>(bits >> count & 0xff));
-    }
+  // OpenSSL takes '-' for the end of a PEM block, and would drop the rest.
+  if (text.size() > INT_MAX || text.find('-') != std::string::npos)
+    return InvalidArgument("not base64");
+  const std::unique_ptr<EVP_ENCODE_CTX, decltype(&EVP_ENCODE_CTX_free)> context(
+      EVP_ENCODE_CTX_new(), &EVP_ENCODE_CTX_free);
+  if (!context) return ResourceExhausted("no memory to decode base64");
+  std::string out(text.size(), '\0');
+  auto* to = reinterpret_cast<unsigned char*>(out.data());
+  const auto* from = reinterpret_cast<const unsigned char*>(text.data());
+  int most = 0, rest = 0;
+  EVP_DecodeInit(context.get());
+  if (EVP_DecodeUpdate(context.get(), to, &most, from, static_cast<int>(text.size())) < 0 ||
+      EVP_DecodeFinal(context.get(), to + most, &rest) < 0) {
+    return InvalidArgument("not base64");
   }
+  out.resize(static_cast<size_t>(most + rest));
   return out;
 }
 
