@@ -330,6 +330,18 @@ TEST_F(ReplaceMemberTest, AMemberThatIsGoneForLongIsReplacedStepByStep) {
   EXPECT_EQ(nodes_.changes, "^7-2;") << "and nobody else was touched";
 }
 
+TEST_F(ReplaceMemberTest, TheNewOneVotesOnlyWhenItHasAppliedWhatItCopied) {
+  AskToReplace(2);
+  Steps(2);
+  Up(kNew);
+  nodes_.beats[kNew].backlog = 100'000;
+  Steps(6);
+  EXPECT_EQ(nodes_.group.members.at(7).role, "learner");
+  nodes_.beats[kNew].backlog = 100;
+  Steps(2);
+  EXPECT_EQ(nodes_.group.members.at(7).role, "voter");
+}
+
 TEST_F(ReplaceMemberTest, NoOtherPodIsMadeAgainForIt) {
   const auto before = api_.List(kube::Pods(), "ns", "")->items;
   Lose(kOld, 2);
