@@ -6,7 +6,7 @@ namespace borealis::executor {
 
 namespace {
 
-constexpr env::Duration kAtOnceMax = std::chrono::microseconds(200);
+constexpr env::Duration kAtOnceMax = std::chrono::microseconds(100);
 
 // Who asked last in this turn of the loop, and since when. A fiber that waited, for storage or for
 // its client, begins anew: each turn forgets it.

@@ -7,7 +7,7 @@
 namespace borealis::executor {
 
 // For loops that keep nothing which another session could change: once the fiber has had the loop
-// for some 0.2 ms, the others go first. Asks the clock.
+// for some 0.1 ms, the others go first. Asks the clock.
 void GiveWay();
 
 // The same for loops over rows that are written; `row` counts from 0.

@@ -2,16 +2,16 @@
 // chunks, one after the other, each answered before the next leaves; the final part, a request like
 // any other, carries what has to be judged or seen where the transaction commits: its reads, and
 // the catalog's rows, which every writer follows in the applied stream.
-#include <algorithm>
-
 #include "common/env/fiber.h"
 #include "writer-node/txn/txn.h"
 
 namespace borealis::txn {
 namespace {
 
-// Others' commits wait for a chunk to be written by the members: some 200 short rows.
-constexpr size_t kChunkBytesMax = 16u << 10;
+// Others' commits wait for a chunk to be written by the members, who pay for each key as well as
+// for each byte: some 100 short rows, or 25 of a kilobyte.
+constexpr size_t kChunkWeightMax = 32u << 10;
+constexpr size_t kAccessWeight = 256;  // in bytes
 
 bool IsSystem(ByteView key) {
   return static_cast<uint8_t>(key[0]) == static_cast<uint8_t>(wire::Keyspace::kSystem);
@@ -22,7 +22,6 @@ bool IsSystem(ByteView key) {
 // The same cut each time: a verdict names an access by its place in it. `on_chunk` says whether to
 // go on.
 Status Txn::CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) const {
-  const size_t chunk_bytes = std::min(options_.chunk_bytes, kChunkBytesMax);
   uint64_t before = 0;
   wire::RequestBuilder chunk;
   const auto flush = [&]() -> Result<bool> {
@@ -35,7 +34,8 @@ Status Txn::CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) c
   };
   for (const auto& [key, access] : accesses_) {
     AddAccesses(key, access, IsSystem(key) ? rest : &chunk, rest);
-    if (chunk.encoded_bytes() < chunk_bytes) continue;
+    const size_t weight = chunk.encoded_bytes() + kAccessWeight * chunk.access_count();
+    if (weight < kChunkWeightMax && chunk.encoded_bytes() < options_.chunk_bytes) continue;
     ASSIGN_OR_RETURN(const bool more, flush());
     if (!more) return Status::Ok();
   }
