@@ -163,8 +163,8 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       milliseconds(60000), milliseconds(2000), std::chrono::hours(24));
   auto cache = registry.Size(Named("block-cache", "Cache of the store's blocks."), 128 << 20,
                              1 << 20, int64_t{1} << 40);
-  auto buffer = registry.Size(Named("write-buffer", "Memtable of the store."), 32 << 20, 1 << 20,
-                              int64_t{1} << 33);
+  auto buffer = registry.Size(Named("write-buffer", "Memtable of the store, at most."), 32 << 20,
+                              1 << 20, int64_t{1} << 33);
   auto log_bytes = registry.Size(Named("log-bytes-max", "What the log may take on disk."),
                                  512 << 20, 1 << 20, int64_t{1} << 40);
   auto snapshot_rate = registry.Size(

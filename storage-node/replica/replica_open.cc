@@ -87,7 +87,9 @@ mvcc::Options Replica::StoreOptions() const {
   store.cluster = options_.cluster;
   store.files = env_.files;
   store.block_cache_bytes = options_.block_cache_bytes;
-  store.write_buffer_bytes = options_.write_buffer_bytes;
+  // Members apply the same rows. With equal memtables all would flush at once and commits would
+  // feel it; one at a time is hidden by the majority. So they are smaller by up to 7/24.
+  store.write_buffer_bytes = options_.write_buffer_bytes / 24 * (24 - options_.id.value() % 8);
   store.on_background_error = [this](const Status& why) {
     if (why.code() == Code::kCorruption) return OnStoreDamaged(why);
     env_.on_fatal(why);

@@ -65,6 +65,7 @@ void Replica::StartBackground() {
   fetch_ = std::make_unique<SnapshotFetch>(std::move(fetch));
 
   Trimmer::Options trimmer;
+  trimmer.id = options_.id;
   trimmer.loop = env_.loop;
   trimmer.files = env_.files;
   trimmer.data_dir = options_.data_dir;

@@ -4,8 +4,12 @@
 
 namespace borealis::replica {
 
+// All members write the same bytes. The first round comes early by so many eighths as the id says,
+// so that they save in turns: a majority hides one that is busy, but not all.
 Trimmer::Trimmer(Options options)
-    : options_(std::move(options)), alive_(std::make_shared<Trimmer*>(this)) {}
+    : options_(std::move(options)),
+      next_round_at_(options_.log_bytes_max / 4 / 8 * (8 - options_.id.value() % 8)),
+      alive_(std::make_shared<Trimmer*>(this)) {}
 
 Trimmer::~Trimmer() {
   *alive_ = nullptr;
@@ -15,8 +19,8 @@ void Trimmer::Poll() {
   if (running_) return;
   const uint64_t written = options_.log->counters().bytes.load();
   const bool first = rounds_ == 0 && options_.log->DiskBytes() > options_.log_bytes_max / 2;
-  if (first || written - bytes_at_last_round_ >= options_.log_bytes_max / 4) {
-    bytes_at_last_round_ = written;
+  if (first || written >= next_round_at_) {
+    next_round_at_ = written + options_.log_bytes_max / 4;
     Begin();
   } else if (saved_) {
     TrimSome(saved_);  // what somebody needed until now

@@ -20,6 +20,7 @@ namespace borealis::replica {
 class Trimmer {
  public:
   struct Options {
+    MemberId id;
     env::Loop* loop = nullptr;
     env::FileSystem* files = nullptr;
     std::string data_dir;
@@ -55,7 +56,7 @@ class Trimmer {
   bool MayKeep() const;
 
   const Options options_;
-  uint64_t bytes_at_last_round_ = 0;
+  uint64_t next_round_at_;  // bytes written to the log
   bool running_ = false;
   uint64_t rounds_ = 0;
   LogIndex saved_;  // by the last round
