@@ -199,7 +199,6 @@ TEST(ClusterTest, MembersWithOtherFlagsDecideAlike) {
       3, {"--chaos-enabled"}, false,
       {{1, "--window-keys=20"}, {2, "--window-keys=2000"}, {3, "--window-keys=20"}});
   const Incarnation w = cluster.Allocate("w", 1);
-  rpc::AdminClient admin;
   uint64_t sequence = 0;
   Version version;
   Version after;
@@ -245,14 +244,7 @@ TEST(ClusterTest, MembersWithOtherFlagsDecideAlike) {
     for (const auto& [member, keys] : windows) {
       EXPECT_EQ(keys, leader == 2 ? 2000 : 20) << "member " << member;
     }
-    v1::TransferLeadershipRequest transfer;
-    transfer.set_target_member_id(leader == 2 ? 1 : 2);
-    for (int tries = 0; tries < 20 && cluster.Leader() == leader; ++tries) {
-      (void)admin.Call<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>(
-          cluster.admin_address(leader), "/borealis.v1.StorageAdmin/TransferLeadership", transfer,
-          std::chrono::seconds(5));
-    }
-    ASSERT_NE(cluster.Leader(), leader);
+    ASSERT_TRUE(cluster.MakeLeader(leader == 2 ? 1 : 2));
   }
   EXPECT_TRUE(seen.contains(VerdictKind::kConflict)) << "the windows made no difference";
 }
@@ -519,15 +511,7 @@ TEST(ClusterTest, AdministrationAndHealth) {
             std::string::npos);
 
   const int target = leader % 3 + 1;
-  v1::TransferLeadershipRequest transfer;
-  transfer.set_target_member_id(static_cast<uint64_t>(target));
-  const auto moved = admin.Call<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>(
-      cluster.admin_address(leader), "/borealis.v1.StorageAdmin/TransferLeadership", transfer,
-      std::chrono::seconds(5));
-  ASSERT_TRUE(moved.ok()) << moved.status().ToString();
-  for (int i = 0; i < 100 && cluster.Leader() != target; ++i) {
-  }
-  EXPECT_EQ(cluster.Leader(), target);
+  ASSERT_TRUE(cluster.MakeLeader(target));
 
   // A paused leader is replaced, and follows when it wakes.
   const Incarnation w = cluster.Allocate("w", 1);

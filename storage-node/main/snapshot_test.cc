@@ -225,25 +225,12 @@ void ExpectEqualHashes(TestCluster& cluster) {
   })) << seen;
 }
 
-void MakeLeader(TestCluster& cluster, int member) {
-  EXPECT_TRUE(Await(15, [&] {
-    const int leader = cluster.Leader();
-    if (leader == member) return true;
-    v1::TransferLeadershipRequest transfer;
-    transfer.set_target_member_id(static_cast<uint64_t>(member));
-    (void)Admin().Call<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>(
-        cluster.admin_address(leader), "/borealis.v1.StorageAdmin/TransferLeadership", transfer,
-        std::chrono::seconds(5));
-    return false;
-  }));
-}
-
 // Everything that the log decided is the restored member's too: it leads, answers resent requests
 // with their first verdicts, sees conflicts, and reads what all read.
 void CheckTheRestored(TestCluster& cluster, Load& load, int restored, TxnId witness,
                       const wire::Verdict& first) {
   ExpectEqualHashes(cluster);
-  MakeLeader(cluster, restored);
+  EXPECT_TRUE(cluster.MakeLeader(restored));
   wire::RequestBuilder again;
   again.AddPoint(AccessKind::kUpdate, Op::kPut, Key("witness"), "once", Version(0));
   const auto verdict = cluster.CommitAnywhere(again.Finish(witness, 0));

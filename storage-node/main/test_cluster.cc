@@ -13,7 +13,9 @@
 
 #include "common/env/file.h"
 #include "common/env/thread.h"
+#include "common/rpc/admin_client.h"
 #include "common/tls/tls_network.h"
+#include "proto/admin.pb.h"
 
 namespace borealis::storage_main {
 namespace {
@@ -229,6 +231,20 @@ int TestCluster::Leader(int seconds) {
     Nap();
   }
   return 0;
+}
+
+bool TestCluster::MakeLeader(int member, int seconds) {
+  rpc::AdminClient admin;
+  v1::TransferLeadershipRequest transfer;
+  transfer.set_target_member_id(static_cast<uint64_t>(member));
+  for (const auto deadline = After(seconds); !Over(deadline); Nap()) {
+    const int leader = Leader();
+    if (leader == member || leader == 0) return leader == member;
+    (void)admin.Call<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>(
+        admin_address(leader), "/borealis.v1.StorageAdmin/TransferLeadership", transfer,
+        std::chrono::seconds(5));
+  }
+  return false;
 }
 
 Result<wire::Verdict> TestCluster::CommitAnywhere(const Bytes& request) {

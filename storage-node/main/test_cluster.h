@@ -36,6 +36,8 @@ class TestCluster {
   std::unique_ptr<TestClient> Client(int member, int seconds = 10);
   // The member that answers a ReadIndex; 0 if there was none in that time.
   int Leader(int seconds = 15);
+  // Asks for a hand-over, which is refused until that member can take over. Not with TLS.
+  bool MakeLeader(int member, int seconds = 15);
   Result<wire::Verdict> CommitAnywhere(const Bytes& request);  // by a TestWriter of its own
   Incarnation Allocate(const std::string& name, uint64_t nonce);
 

@@ -22,6 +22,22 @@ constexpr size_t kFollowerInlineBytesMax = 4u << 20;
 constexpr env::Duration kKernelDrains = std::chrono::seconds(2);
 constexpr env::Duration kNoticeDelay = std::chrono::microseconds(200);
 
+// No commit is made during a hand-over. One to a member that is away or far behind is given up only
+// after a timeout; one to a member that reaches no majority ends this term and begins no other.
+Status CheckSuccessor(const raft::PeerStatus& peer, LogIndex commit, bool in_contact,
+                      bool electable) {
+  constexpr uint64_t kLagMax = 1024;  // entries
+  const auto refuse = [&](const std::string& why) {
+    return Unavailable("member " + std::to_string(peer.id.value()) + " " + why +
+                       ": try again later, or name another");
+  };
+  if (!in_contact) return refuse("is not in contact");
+  if (peer.state != raft::PeerState::kReplicate || peer.match.Plus(kLagMax) < commit) {
+    return refuse("has not caught up");
+  }
+  return electable ? Status::Ok() : refuse("does not report that it hears a majority");
+}
+
 }  // namespace
 
 std::string_view RoleText(raft::Role role) {
@@ -450,24 +466,26 @@ void Replica::CheckStateHash(const raft::Message& message) {
 Status Replica::TransferLeadership(MemberId target) {
   if (!is_leader()) return {Code::kNotLeader, "this member is not the leader"};
   if (alone_) return InvalidArgument("there is no other member");
-  if (!target) {
-    const raft::RaftStatus status = raft_->status();
-    std::pair<bool, LogIndex> best;
-    const std::vector<MemberId>& voters = status.config.config.voters;
-    for (const raft::PeerStatus& peer : status.peers) {
-      const bool stays = std::find(voters.begin(), voters.end(), peer.id) != voters.end();
-      if (!stays || peer.state != raft::PeerState::kReplicate || !InContact(peer.id)) continue;
-      // One that reaches no majority ends this term and cannot begin the next: nobody leads until a
-      // timeout. Only who hears a majority reports a commit time; at the very start nobody does.
-      const bool electable = health_.CommitTimeUnder(peer.id, env_.clock->Monotonic()).has_value();
-      if (const std::pair rank(electable, peer.match); !target || rank > best) {
-        target = peer.id;
-        best = rank;
-      }
+  const raft::RaftStatus now = raft_->status();
+  const std::vector<MemberId>& voters = now.config.config.voters;
+  MemberId closest;
+  std::pair<bool, LogIndex> best;
+  for (const raft::PeerStatus& peer : now.peers) {
+    if (std::find(voters.begin(), voters.end(), peer.id) == voters.end()) continue;
+    // Only who hears a majority reports a commit time; at the very start nobody does.
+    const bool electable = health_.CommitTimeUnder(peer.id, env_.clock->Monotonic()).has_value();
+    if (peer.id == target) {
+      RETURN_IF_ERROR(CheckSuccessor(peer, now.commit, InContact(peer.id), electable));
     }
-    if (!target) return Unavailable("no other member is in contact");
+    // Who names nobody has to go, and takes the best there is.
+    if (peer.state != raft::PeerState::kReplicate || !InContact(peer.id)) continue;
+    if (const std::pair rank(electable, peer.match); !closest || rank > best) {
+      closest = peer.id;
+      best = rank;
+    }
   }
-  const Status status = raft_->TransferLeadership(target);
+  if (!target && !closest) return Unavailable("no other member is in contact");
+  const Status status = raft_->TransferLeadership(target ? target : closest);
   SchedulePump();
   return status;
 }

@@ -204,7 +204,8 @@ class Replica {
   Result<Version> Promise(Incarnation incarnation, Version version);
 
   // To the given voter, or with none to the one that is closest. kNotLeader, kInvalidArgument (also
-  // for a group of one), kUnavailable when nobody is in contact.
+  // for a group of one), kUnavailable when nobody is in contact, or the given one could not take
+  // over now.
   Status TransferLeadership(MemberId target);
 
   // Called for each certified entry, in log order, on the loop's thread.
