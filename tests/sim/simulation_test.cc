@@ -21,12 +21,14 @@ RunResult RunPlan(const Plan& plan) {
   return result;
 }
 
+// For members without writers and drawn faults.
+struct QuietWorld : World {
+  explicit QuietWorld(int members) : World(Plan{.members = members}) { sink = &nowhere; }
+  obs::LogSink nowhere{time.clock(), [](obs::Level, std::string_view) {}};
+};
+
 TEST(Member, AFaultOfItsDiskExcusesItForAMomentMore) {
-  Plan plan = Plan::Draw(1);
-  plan.members = 1;
-  World world(plan);
-  obs::LogSink sink(world.time.clock(), [](obs::Level, std::string_view) {});
-  world.sink = &sink;
+  QuietWorld world(1);
   Member member(world, MemberId(1));
   member.Start();
   world.time.RunFor(std::chrono::seconds(1));
@@ -45,11 +47,7 @@ TEST(Member, AFaultOfItsDiskExcusesItForAMomentMore) {
 }
 
 TEST(Member, ALearnerVotesOnlyWhenItHasNamedTheLevel) {
-  Plan plan = Plan::Draw(1);
-  plan.members = 1;
-  World world(plan);
-  obs::LogSink sink(world.time.clock(), [](obs::Level, std::string_view) {});
-  world.sink = &sink;
+  QuietWorld world(1);
   world.newest_program = 2;
   Member leader(world, MemberId(1)), learner(world, MemberId(2));
   leader.Start();
@@ -67,23 +65,83 @@ TEST(Member, ALearnerVotesOnlyWhenItHasNamedTheLevel) {
   EXPECT_TRUE(leader.replica().ChangeMembers(promote).ok());
 }
 
-TEST(Member, LeadershipIsNotHandedToOneThatReachesOnlyTheLeader) {
-  World world{Plan()};
-  obs::LogSink sink(world.time.clock(), [](obs::Level, std::string_view) {});
-  world.sink = &sink;
-  std::deque<Member> members;
-  for (const MemberId id : world.group) members.emplace_back(world, id).Start();
-  world.time.RunFor(std::chrono::seconds(2));
-  Member& leader = members.at(members[0].replica().leader().value() - 1);
-  const Member& first = members[&leader == &members[0] ? 1 : 0];  // of equals, it would be taken
-  for (const Member& other : members) {
-    if (&other != &leader && &other != &first) world.fabric.Cut(first.host(), other.host());
+class SixMembers : public ::testing::Test {
+ protected:
+  SixMembers() {
+    for (const MemberId id : world_.group) members_.emplace_back(world_, id).Start();
+    Settle();
+    leader_ = &members_.at(members_[0].replica().leader().value() - 1);
+    follower_ = &members_[leader_ == &members_[0] ? 1 : 0];
   }
-  world.time.RunFor(std::chrono::seconds(2));
-  ASSERT_TRUE(leader.replica().TransferLeadership(MemberId()).ok());
-  world.time.RunFor(std::chrono::milliseconds(50));
-  EXPECT_NE(leader.replica().leader(), MemberId());
-  EXPECT_NE(leader.replica().leader(), leader.id());
+  void Settle() { world_.time.RunFor(std::chrono::seconds(2)); }
+  void LeaveFollowerOnlyTheLeader() {
+    for (const Member& other : members_) {
+      if (&other == leader_ || &other == follower_) continue;
+      world_.fabric.Cut(follower_->host(), other.host());
+    }
+    Settle();
+  }
+  MemberId LeaderSoonAfter() {
+    world_.time.RunFor(std::chrono::milliseconds(50));
+    return leader_->replica().leader();
+  }
+  void ExpectFollowerRefused(const std::string& why) {
+    const Status status = leader_->replica().TransferLeadership(follower_->id());
+    EXPECT_EQ(status.code(), Code::kUnavailable);
+    EXPECT_NE(status.message().find(why), std::string::npos) << status.message();
+    EXPECT_FALSE(leader_->replica().status().raft.transfer_target) << "commits would wait";
+    EXPECT_EQ(LeaderSoonAfter(), leader_->id());
+  }
+  // The first `count` members, one after the other.
+  void RestartWithLevel(uint32_t level_max, size_t count) {
+    world_.newest_program = level_max;
+    for (size_t i = 0; i < count; ++i) {
+      members_[i].Die(Death::kKilled);
+      members_[i].Start();
+      Settle();
+    }
+  }
+
+  QuietWorld world_{6};
+  std::deque<Member> members_;
+  Member* leader_;
+  Member* follower_;  // of equals, it would be handed the leadership
+};
+
+TEST_F(SixMembers, AnUpgradeCanBeTakenBackUntilTheLastOneHasIt) {
+  RestartWithLevel(2, 5);
+  RestartWithLevel(1, 5);
+  EXPECT_EQ(world_.level.in_force(), 1u);
+  for (Member& member : members_) EXPECT_TRUE(member.running() && member.replica().leader());
+  RestartWithLevel(2, 6);
+  EXPECT_EQ(world_.level.in_force(), 2u);
+  ASSERT_TRUE(world_.findings.ok()) << world_.findings.what();
+  RestartWithLevel(1, 1);
+  EXPECT_FALSE(members_[0].running());
+  EXPECT_NE(world_.findings.what().find("level 2"), std::string::npos) << world_.findings.what();
+}
+
+TEST_F(SixMembers, ANamedSuccessorTakesOver) {
+  ASSERT_TRUE(leader_->replica().TransferLeadership(follower_->id()).ok());
+  EXPECT_EQ(LeaderSoonAfter(), follower_->id());
+}
+
+TEST_F(SixMembers, ANamedSuccessorThatIsCutOffIsRefused) {
+  world_.fabric.Cut(follower_->host(), leader_->host());
+  Settle();
+  ExpectFollowerRefused("not in contact");
+}
+
+TEST_F(SixMembers, ANamedSuccessorThatReachesOnlyTheLeaderIsRefused) {
+  LeaveFollowerOnlyTheLeader();
+  ExpectFollowerRefused("majority");
+}
+
+TEST_F(SixMembers, LeadershipIsNotHandedToOneThatReachesOnlyTheLeader) {
+  LeaveFollowerOnlyTheLeader();
+  ASSERT_TRUE(leader_->replica().TransferLeadership(MemberId()).ok());
+  const MemberId next = LeaderSoonAfter();
+  EXPECT_TRUE(next && next != leader_->id());
 }
 
 // Found the above, right after a partition had healed.
@@ -126,6 +184,21 @@ TEST(Simulation, ReplacesMembersWhileLeadersDie) {
                                  {"leader_percent", 90},
                                  {"outage_max_ms", 1500}});
   EXPECT_GT(RunPlan(plan).fault_kinds["member replaced"], 2u);
+}
+
+// Saving takes a core for seconds. A majority hides one member that is busy, but not all.
+TEST(Simulation, MembersSaveTheirStatesInTurns) {
+  const Plan plan = MakePlan(3, {{"members", 6}, {"log_bytes_max", 512 << 10}});
+  std::vector<uint64_t> entries;
+  const auto note = [&](obs::Level, std::string_view line) {
+    constexpr std::string_view kSaved = "state saved entry=";
+    const size_t at = line.find(kSaved);
+    if (at != line.npos)
+      entries.push_back(std::stoull(std::string(line.substr(at + kSaved.size()))));
+  };
+  ASSERT_TRUE(Simulation(plan, obs::Level::kInfo, note).Run().ok);
+  ASSERT_GE(entries.size(), 6u);
+  EXPECT_GT(entries[5], 2 * entries[0]) << "the first time of each, before any fault";
 }
 
 TEST(Simulation, UpgradesRaiseTheLevel) {
