@@ -1,4 +1,5 @@
 """A large transaction beside small commits: what the tests of both tiers share."""
+import random
 import re
 import threading
 import time
@@ -9,6 +10,12 @@ from processes import Background, PgError
 
 def rows(count):
     return b"".join(b"%d\trow %d of a large transaction\n" % (i, i) for i in range(1, count + 1))
+
+
+def wide_rows(count, width):
+    """With `width` characters each, which do not repeat."""
+    chance = random.Random(1)
+    return b"".join(b"%d\t%s\n" % (i, chance.randbytes(width // 2).hex().encode()) for i in range(1, count + 1))
 
 
 def create_tables(cluster, *tables):
