@@ -85,13 +85,13 @@ Status Spares::FillStep() {
   filling_.reset();
   counters_.segments_created++;
   Add(filling_path_);
-  filled_ = 0;  // last: Take sees the file either as being filled or as ready
+  filled_ = 0;
   return Status::Ok();
 }
 
 Result<std::string> Spares::Take(uint64_t bytes) {
   const bool usual = bytes == options_.segment_bytes;
-  if (usual && ready_count_ == 0 && filled_ > 0) {
+  if (usual && ready_count_ == 0 && due_ > 0) {
     due_ = bytes;
     Fill();
   }

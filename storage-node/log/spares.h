@@ -44,7 +44,7 @@ class Spares {
   // Keeps or removes the file of a segment that is not needed any more. Needs SyncDir.
   Status Recycle(const std::string& path, uint64_t bytes);
 
-  // Of those that are ready.
+  // Of those that are ready. One more may be partly filled, and waits while these last.
   uint64_t bytes() const { return ready_count_ * options_.segment_bytes; }
 
  private:
