@@ -20,7 +20,7 @@ void Trimmer::Poll() {
   const uint64_t written = options_.log->counters().bytes.load();
   const bool first = rounds_ == 0 && options_.log->DiskBytes() > options_.log_bytes_max / 2;
   if (first || written >= next_round_at_) {
-    next_round_at_ = written + options_.log_bytes_max / 4;
+    if (written >= next_round_at_) next_round_at_ = written + options_.log_bytes_max / 4;
     Begin();
   } else if (saved_) {
     TrimSome(saved_);  // what somebody needed until now

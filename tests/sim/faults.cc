@@ -363,13 +363,14 @@ void Faults::ClockJump() {
 
 void Faults::Transfer() {
   if (!Leader() || members_.size() == 1) return;
-  Count("leadership transferred");
-  HandOver(world_.Chance(50) ? MemberId() : MemberId(1 + world_.Uniform(members_.size())));
+  const MemberId target =
+      world_.Chance(50) ? MemberId() : MemberId(1 + world_.Uniform(members_.size()));
+  if (HandOver(target)) Count("leadership transferred");
 }
 
-void Faults::HandOver(MemberId target) {
+bool Faults::HandOver(MemberId target) {
   const MemberId leader = Leader();
-  if (leader) (void)members_[leader.value() - 1]->replica().TransferLeadership(target);
+  return leader && members_[leader.value() - 1]->replica().TransferLeadership(target).ok();
 }
 
 // One whose disk is damaged, if there is any: so the group becomes whole again.

@@ -26,7 +26,7 @@ class Faults {
   // No new ones; all that goes on is ended: networks whole, disks healthy, everybody runs.
   void StopAndHeal();
   // The leader, if there is one, hands over to that member, or to the closest.
-  void HandOver(MemberId target);
+  bool HandOver(MemberId target);  // whether it has begun
   bool replacing() const { return !replacements_.idle(); }
   uint64_t count() const { return count_; }
 

@@ -187,18 +187,27 @@ TEST(Simulation, ReplacesMembersWhileLeadersDie) {
 }
 
 // Saving takes a core for seconds. A majority hides one member that is busy, but not all.
-TEST(Simulation, MembersSaveTheirStatesInTurns) {
-  const Plan plan = MakePlan(3, {{"members", 6}, {"log_bytes_max", 512 << 10}});
-  std::vector<uint64_t> entries;
-  const auto note = [&](obs::Level, std::string_view line) {
-    constexpr std::string_view kSaved = "state saved entry=";
-    const size_t at = line.find(kSaved);
-    if (at != line.npos)
-      entries.push_back(std::stoull(std::string(line.substr(at + kSaved.size()))));
-  };
-  ASSERT_TRUE(Simulation(plan, obs::Level::kInfo, note).Run().ok);
-  ASSERT_GE(entries.size(), 6u);
-  EXPECT_GT(entries[5], 2 * entries[0]) << "the first time of each, before any fault";
+TEST(Member, AllSaveTheirStatesInTurnsAlsoAfterARestart) {
+  World world(Plan{.log_bytes_max = 512 << 10});
+  std::vector<env::MonotonicTime> saves;
+  obs::LogSink sink(world.time.clock(), [&](obs::Level, std::string_view line) {
+    if (line.find("state saved") != line.npos) saves.push_back(world.Now());
+  });
+  world.sink = &sink;
+  std::deque<Member> members;
+  for (const MemberId id : world.group) members.emplace_back(world, id);
+  Writer writer(world, 1);
+  writer.Start();
+  for (int life = 1; life <= 2; ++life) {
+    for (Member& member : members) member.Start();
+    world.time.RunFor(std::chrono::seconds(20));
+    saves.clear();
+    ASSERT_TRUE(world.time.RunUntil([&] { return saves.size() > 6; }, std::chrono::seconds(60)));
+    const env::Duration round = saves[6] - saves[0];
+    for (size_t i = 1; i <= 6; ++i) EXPECT_GT(saves[i] - saves[i - 1], round / 20) << life;
+    for (Member& member : members) member.Die(Death::kKilled);
+  }
+  writer.Die();
 }
 
 TEST(Simulation, UpgradesRaiseTheLevel) {
