@@ -89,6 +89,10 @@ class Run:
         cpu = usage.ru_utime + usage.ru_stime
         return self.process.returncode == 0, int(executions[1]) if executions else 0, cpu, text
 
+    def interrupted(self):
+        """By SIGINT or SIGTERM, which is no finding: libFuzzer has an exit code for it."""
+        return self.process.returncode == 72
+
     def keep_findings(self):
         """The inputs that broke it, where a later run of the unit test reads them: the names."""
         kept = []
