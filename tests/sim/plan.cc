@@ -28,10 +28,10 @@ Plan Plan::Draw(uint64_t seed) {
   plan.store_flush_one_in = pick({20, 200, 2000});
   plan.keys = pick({30, 150, 150, 400, 400, 1500});
   plan.value_bytes_max = pick({16, 50, 150});
-  plan.batch_max = 14;
+  plan.batch_max = 18;
   // Few keys: many conflicts, so more is tried.
-  if (plan.keys < 100) plan.batch_max = 24;
-  if (plan.keys == 150) plan.batch_max = 17;
+  if (plan.keys < 100) plan.batch_max = 28;
+  if (plan.keys == 150) plan.batch_max = 21;
   plan.round = std::chrono::milliseconds(70 + random.Uniform(20));
   plan.fault_every = std::chrono::milliseconds(pick({1000, 2500, 4000}));
   // The smaller the log's bound, the more often the state is saved, which costs more the larger the
