@@ -467,6 +467,13 @@ Status Replica::TransferLeadership(MemberId target) {
   if (!is_leader()) return {Code::kNotLeader, "this member is not the leader"};
   if (alone_) return InvalidArgument("there is no other member");
   const raft::RaftStatus now = raft_->status();
+  // The successor may have been told already, and a second one would share the votes with it. Nor
+  // does asking again put off the moment at which the hand-over is given up.
+  if (now.transfer_target) {
+    if (!target || target == now.transfer_target) return Status::Ok();
+    return Unavailable("leadership is being handed to member " +
+                       std::to_string(now.transfer_target.value()) + ": ask the next leader");
+  }
   const std::vector<MemberId>& voters = now.config.config.voters;
   MemberId closest;
   std::pair<bool, LogIndex> best;

@@ -126,6 +126,24 @@ TEST_F(SixMembers, ANamedSuccessorTakesOver) {
   EXPECT_EQ(LeaderSoonAfter(), follower_->id());
 }
 
+TEST_F(SixMembers, AHandOverThatHasBegunKeepsItsSuccessor) {
+  replica::Replica& leader = leader_->replica();
+  const MemberId last = members_[leader_ == &members_[5] ? 4 : 5].id();
+  ASSERT_TRUE(leader.TransferLeadership(last).ok());
+  EXPECT_TRUE(leader.TransferLeadership(last).ok());
+  EXPECT_TRUE(leader.TransferLeadership(MemberId()).ok());
+  EXPECT_EQ(leader.TransferLeadership(follower_->id()).code(), Code::kUnavailable);
+  EXPECT_EQ(leader.status().raft.transfer_target, last);
+  EXPECT_EQ(LeaderSoonAfter(), last);
+}
+
+// Found the above: two successors shared the votes.
+TEST(Simulation, Seed2808) {
+  Plan plan = MakePlan(2808, {{"members", 6}});
+  plan.length = std::chrono::seconds(7);
+  RunPlan(plan);
+}
+
 TEST_F(SixMembers, ANamedSuccessorThatIsCutOffIsRefused) {
   world_.fabric.Cut(follower_->host(), leader_->host());
   Settle();
