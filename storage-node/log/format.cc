@@ -76,8 +76,9 @@ Result<SegmentHeader> DecodeSegmentHeader(ByteView bytes, uint32_t* chain) {
   const uint32_t reset = in.U32();
   header.reset = reset == 1;
   *chain = ChainStart(bytes);
+  // No log gets to 2^63; from a first index beyond that the next ones could wrap around.
   if (GetU32(bytes.data() + kSegmentFieldsBytes) != *chain || header_bytes != kSegmentHeaderBytes ||
-      !header.first_index || reset > 1) {
+      !header.first_index || header.first_index.value() > INT64_MAX || reset > 1) {
     return Corruption("a damaged segment header");
   }
   return header;

@@ -59,13 +59,11 @@ void Spares::Fill() {
   }
 }
 
-// Only a file of whole blocks, and at least one, can be written directly.
+// An empty file cannot be opened for direct writes.
 Status Spares::BeginFilling() {
   filling_path_ = NewPath();
   RETURN_IF_ERROR(fs_->CreateZeroFilled(filling_path_, StepBytes()).status());
-  const bool blocks = options_.segment_bytes % env::kDirectBlockBytes == 0;
-  const auto mode = blocks ? env::OpenMode::kReadWriteDirect : env::OpenMode::kReadWrite;
-  ASSIGN_OR_RETURN(filling_, fs_->Open(filling_path_, mode));
+  ASSIGN_OR_RETURN(filling_, fs_->Open(filling_path_, env::OpenMode::kReadWriteDirect));
   filled_ = synced_ = StepBytes();
   return Status::Ok();
 }
