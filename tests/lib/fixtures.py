@@ -24,8 +24,8 @@ class Processes:
         return subprocess.run([self.root / "scripts" / "cluster", *arguments, "--dir", self.directory],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
 
-    def start(self):
-        result = self.cluster("up", "--members", "6", "--writers", "3", "--build-dir", str(self.build))
+    def start(self, *flags):
+        result = self.cluster("up", "--members", "6", "--writers", "3", "--build-dir", str(self.build), *flags)
         if result.returncode:
             raise FixtureError(result.stdout[-4000:])
 
