@@ -51,6 +51,12 @@ SqlStatus Serialization(const Status& status, const txn::Txn& txn,
         "40001", "could not serialize access due to read/write dependencies among transactions");
     error.set_hint("Run the transaction again.");
   }
+  if (!conflict->winner) {
+    error.set_hint(
+        "So much else was written while this transaction ran that a conflict can no longer be "
+        "ruled out; there may have been none. Run it again, in smaller parts if it is large, or "
+        "raise --window-keys on the storage members.");
+  }
   std::string who =
       conflict->winner_writer.empty()
           ? (conflict->winner ? "a writer whose name is not known" : "an earlier writer")
