@@ -31,18 +31,6 @@ LockTable::Mode Strongest(uint8_t held) {
   return LockTable::Mode::kKeyShare;
 }
 
-// A hash table that doubles moves all it has at once: with the locks of a large transaction that
-// held up the loop for 45 ms at 100,000, and ever longer. One that gets this far gets room for
-// four million keys while there is little to move.
-template <typename Map>
-void MakeRoom(Map* map) {
-  constexpr size_t kMany = 4096;
-  constexpr size_t kBuckets = 1 << 20;
-  if (map->size() != kMany || map->bucket_count() >= kBuckets) return;
-  map->max_load_factor(4);
-  map->rehash(kBuckets);
-}
-
 }  // namespace
 
 // On the stack of the waiting fiber.
@@ -64,18 +52,16 @@ struct LockTable::Entry {
 };
 
 LockTable::Entry* LockTable::FindOrMake(ByteView key) {
-  std::unique_ptr<Entry>& slot = entries_[Bytes(key)];
-  if (slot) return slot.get();
-  slot = std::make_unique<Entry>();
-  slot->key = Bytes(key);
-  Entry* const entry = slot.get();
-  MakeRoom(&entries_);
-  return entry;
+  const auto at = entries_.lower_bound(key);
+  if (at != entries_.end() && at->first == key) return at->second.get();
+  auto entry = std::make_unique<Entry>();
+  entry->key = Bytes(key);
+  const ByteView own_key = entry->key;
+  return entries_.emplace_hint(at, own_key, std::move(entry))->second.get();
 }
 
 void LockTable::Grant(Entry* entry, Owner* owner, Mode mode) {
   owner->held_[entry->key] |= Bit(mode);
-  MakeRoom(&owner->held_);
   for (auto& [holder, modes] : entry->holders) {
     if (holder == owner) {
       modes |= Bit(mode);
@@ -195,13 +181,10 @@ void LockTable::Settle(Entry* entry) {
     waiter->owner->waiter_ = nullptr;
     waiter->event.Notify();
   }
-  if (entry->holders.empty() && entry->queue.empty()) {
-    const Bytes key = entry->key;
-    entries_.erase(key);
-  }
+  if (entry->holders.empty() && entry->queue.empty()) entries_.erase(entries_.find(entry->key));
 }
 
-void LockTable::ReleaseKey(Owner* owner, const Bytes& key, uint8_t modes, Version committed,
+void LockTable::ReleaseKey(Owner* owner, ByteView key, uint8_t modes, Version committed,
                            const TxnId& by) {
   auto found = entries_.find(key);
   BOREALIS_CHECK(found != entries_.end());
@@ -246,12 +229,11 @@ LockTable::Released LockTable::LastCommit(ByteView key, Mode mode) const {
 }
 
 void LockTable::Release(Owner* owner, ByteView key, Mode mode) {
-  auto held = owner->held_.find(Bytes(key));
+  auto held = owner->held_.find(key);
   if (held == owner->held_.end() || (held->second & Bit(mode)) == 0) return;
   held->second &= static_cast<uint8_t>(~Bit(mode));
-  const Bytes copy = held->first;
   if (held->second == 0) owner->held_.erase(held);
-  ReleaseKey(owner, copy, Bit(mode), Version(), TxnId());
+  ReleaseKey(owner, key, Bit(mode), Version(), TxnId());
 }
 
 bool LockTable::ReleaseSome(Owner* owner, Version committed, const TxnId& by, size_t keys_max) {
@@ -269,7 +251,7 @@ void LockTable::Cancel(Owner* owner) {
 }
 
 bool LockTable::Holds(const Owner* owner, ByteView key, Mode mode) const {
-  auto held = owner->held_.find(Bytes(key));
+  auto held = owner->held_.find(key);
   return held != owner->held_.end() && Strongest(held->second) >= mode;
 }
 

@@ -14,6 +14,7 @@
 #include <chrono>
 #include <deque>
 #include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -47,9 +48,9 @@ class LockTable {
 
    private:
     friend class LockTable;
-    std::unordered_map<Bytes, uint8_t> held_;  // key -> bit set of modes
-    Waiter* waiter_ = nullptr;                 // while it waits
-    env::Duration waited_{};                   // in all
+    std::map<ByteView, uint8_t> held_;  // the entry's key -> bit set of modes
+    Waiter* waiter_ = nullptr;          // while it waits
+    env::Duration waited_{};            // in all
     bool cancelled_ = false;
   };
 
@@ -100,12 +101,13 @@ class LockTable {
   Outcome Wait(Entry* entry, Waiter* waiter, std::chrono::milliseconds timeout);
   // Grants what can be granted; forgets the entry when nothing is left of it.
   void Settle(Entry* entry);
-  void ReleaseKey(Owner* owner, const Bytes& key, uint8_t modes, Version committed,
-                  const TxnId& by);
+  void ReleaseKey(Owner* owner, ByteView key, uint8_t modes, Version committed, const TxnId& by);
   void NoteCommit(ByteView key, Mode mode, Version committed, const TxnId& by);
   Released LastCommit(ByteView key, Mode mode) const;
 
-  std::unordered_map<Bytes, std::unique_ptr<Entry>> entries_;
+  // Trees, here and in Owner: a hash table grows in one step, which holds up the loop (45 ms at
+  // 100,000 locks). Both look at the one copy of a key in its entry, which stays while it is held.
+  std::map<ByteView, std::unique_ptr<Entry>> entries_;
   // The last kCommitsMax keys that were let go by commits, by their Hash64: two keys that share one
   // would only cost somebody a needless 40001.
   struct Commits {
