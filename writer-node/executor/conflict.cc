@@ -53,9 +53,9 @@ SqlStatus Serialization(const Status& status, const txn::Txn& txn,
   }
   if (!conflict->winner) {
     error.set_hint(
-        "So much else was written while this transaction ran that a conflict can no longer be "
-        "ruled out; there may have been none. Run it again, in smaller parts if it is large, or "
-        "raise --window-keys on the storage members.");
+        "There may have been no conflict: more was written while this transaction ran than the "
+        "storage members keep track of. Run it again, in smaller parts if it is large, and not "
+        "beside another bulk change or right after a large table was dropped.");
   }
   std::string who =
       conflict->winner_writer.empty()
