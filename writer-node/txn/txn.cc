@@ -22,10 +22,6 @@ bool IsNoKey(ByteView key) {
   return key.size() > wire::kKeyBytesMax;
 }
 
-std::string_view SerializationMessage() {
-  return "could not serialize access due to concurrent update";
-}
-
 }  // namespace
 
 Txn::Txn(TxnManager* manager, const TxnOptions& options) : manager_(manager), options_(options) {
@@ -353,7 +349,7 @@ Status Txn::CheckReleased(ByteView key, AccessKind mode, const LockTable::Releas
   conflict_ = std::move(info);
   const bool own_snapshot = snapshot_statement_ == statement_;
   return Fail(own_snapshot ? FailureKind::kStaleStatement : FailureKind::kSerialization,
-              Code::kConflict, std::string(SerializationMessage()));
+              Code::kConflict, kConcurrentUpdate);
 }
 
 Result<bool> Txn::Lock(ByteView key, AccessKind mode, WaitPolicy policy) {
@@ -540,148 +536,6 @@ void Txn::ResolvePending(Version base) {
   }
   for (size_t i = pending_undo_; i < undo_.size(); ++i) resolve(&undo_[i].before);
   pending_.clear();
-}
-
-bool Txn::needs_certification() const {
-  return std::any_of(accesses_.begin(), accesses_.end(), [](const auto& entry) {
-    const KeyAccess& access = entry.second;
-    if (access.op != wire::Op::kNone) return true;
-    return std::any_of(access.base.begin(), access.base.begin() + 4,
-                       [](uint64_t base) { return base != KeyAccess::kNoBase; });
-  });
-}
-
-bool Txn::has_writes() const {
-  return std::any_of(accesses_.begin(), accesses_.end(),
-                     [](const auto& entry) { return entry.second.op != wire::Op::kNone; });
-}
-
-// One key may need several accesses (read committed: different kinds under different snapshots). An
-// access is left out when a stronger one covers it: locks are nested (what conflicts with KEY SHARE
-// conflicts with SHARE, and so on upwards), and every write under a lock conflicts with SHARE, so
-// SHARE and above cover READ. The cover must not be younger. An unchecked write conflicts with READ
-// only, and needs no exception here: a key's index decides for all writers whether it is locked or
-// written unchecked, never both.
-void Txn::AddAccesses(ByteView key, const KeyAccess& access, wire::RequestBuilder* writes,
-                      wire::RequestBuilder* reads) {
-  uint64_t covered_from = KeyAccess::kNoBase;  // the oldest base of a stronger lock
-  for (int k = 4; k >= 1; --k) {
-    const auto kind = static_cast<AccessKind>(k);
-    const uint64_t base = access.base[static_cast<size_t>(k) - 1];
-    if (base == KeyAccess::kNoBase) continue;
-    const bool written = access.op != wire::Op::kNone && access.write_kind == kind;
-    if (!written && covered_from <= base) continue;
-    writes->AddPoint(kind, written ? access.op : wire::Op::kNone, key,
-                     written ? ByteView(access.value) : ByteView(), Version(base));
-    if (kind != AccessKind::kKeyShare) covered_from = std::min(covered_from, base);
-  }
-  const uint64_t unchecked = access.base[static_cast<size_t>(AccessKind::kWriteUnchecked) - 1];
-  if (access.op != wire::Op::kNone && access.write_kind == AccessKind::kWriteUnchecked) {
-    writes->AddPoint(AccessKind::kWriteUnchecked, access.op, key, access.value, Version(unchecked));
-  }
-  const uint64_t read = access.base[static_cast<size_t>(AccessKind::kRead) - 1];
-  if (read != KeyAccess::kNoBase && covered_from > read) {
-    reads->AddPoint(AccessKind::kRead, wire::Op::kNone, key, {}, Version(read));
-  }
-}
-
-void Txn::BuildRequest(wire::RequestBuilder* builder) const {
-  for (const auto& [key, access] : accesses_) AddAccesses(key, access, builder, builder);
-  AddReadSet(builder);
-}
-
-void Txn::AddReadSet(wire::RequestBuilder* builder) const {
-  for (const auto& [start, range] : reads_.ranges()) {
-    if (range.end != wire::KeyAfter(start)) {
-      builder->AddReadRange(start, range.end, Version(range.base));
-      continue;
-    }
-    auto own = accesses_.find(start);
-    const bool covered =
-        own != accesses_.end() &&
-        (CoversRead(own->second, range.base) ||
-         own->second.base[static_cast<size_t>(AccessKind::kRead) - 1] <= range.base);
-    if (!covered)
-      builder->AddPoint(AccessKind::kRead, wire::Op::kNone, start, {}, Version(range.base));
-  }
-}
-
-Result<CommitResult> Txn::Judge(const wire::Verdict& verdict, const wire::RequestBuilder& builder) {
-  switch (verdict.kind) {
-    case wire::VerdictKind::kAccepted:
-      return CommitResult{verdict.version, id_};
-    case wire::VerdictKind::kConflict: {
-      // The request was built here; decoding it again finds the access that the verdict counts.
-      // (Under another id: a chunk must not have that of its transaction.)
-      const Bytes bytes = builder.Finish({id_.incarnation, id_.sequence + 1}, 0);
-      ConflictInfo info;
-      if (auto view = wire::RequestView::Parse(bytes); view.ok()) {
-        const uint64_t before = builder.part().accesses_before;
-        const auto access = view->At(static_cast<uint32_t>(verdict.access_index - before));
-        if (access.ok()) {
-          info.key = Bytes(access->key);
-          info.range = access->shape == wire::AccessShape::kRange;
-          if (info.range) info.end = Bytes(access->end);
-          info.mine = access->kind;
-          if (auto prefix = wire::ParseKeyPrefix(access->key)) info.prefix = *prefix;
-        }
-      }
-      info.theirs = verdict.winner_kind;
-      info.winner = verdict.winner;
-      conflict_ = std::move(info);
-      return Fail(FailureKind::kSerialization, Code::kConflict,
-                  std::string(SerializationMessage()));
-    }
-    case wire::VerdictKind::kAborted:
-      return Fail(FailureKind::kSerialization, Code::kConflict,
-                  "transaction was aborted before it arrived: its outcome was asked for, or too "
-                  "many have followed since it was told its id");
-    case wire::VerdictKind::kFenced:
-      return Status(Code::kFenced, "this writer was fenced; the transaction did not commit");
-    case wire::VerdictKind::kStale:
-    case wire::VerdictKind::kMalformed:
-    case wire::VerdictKind::kRetryElsewhere:
-    case wire::VerdictKind::kUnknown:
-    case wire::VerdictKind::kUnseen:
-    case wire::VerdictKind::kStaged:
-      break;
-  }
-  return Internal("commit of " + id_.ToString() + " ended with an impossible verdict");
-}
-
-Result<CommitResult> Txn::CommitWhole() {
-  wire::RequestBuilder builder;
-  BuildRequest(&builder);
-  ASSIGN_OR_RETURN(const wire::Verdict verdict,
-                   manager_->storage_->Commit(id(), builder, options_.quorum_wait));
-  return Judge(verdict, builder);
-}
-
-Result<CommitResult> Txn::Commit() {
-  BOREALIS_CHECK(active_);
-  // What a statement left must not speak for the commit: an unknown outcome that is reported as a
-  // lost certification would be run again, and might happen twice.
-  failure_ = FailureKind::kNone;
-  if (!needs_certification()) {
-    Rollback();
-    return CommitResult{};
-  }
-  ForgetUndo();
-  ResolvePending(manager_->storage_->local_version());
-  reads_.AddAll(statement_reads_, options_.reads_max);
-  statement_reads_.Clear();
-  if (const Status size = CheckSize(); !size.ok()) {
-    Rollback();
-    return size;
-  }
-  const Result<CommitResult> result =
-      bytes_ > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
-  End(result.ok() ? result->version : Version());
-  // Who won is for the DETAIL only and may have to be read: nobody waits for our locks meanwhile.
-  if (conflict_ && conflict_->winner) {
-    conflict_->winner_writer = manager_->WriterName(conflict_->winner.incarnation);
-  }
-  return result;
 }
 
 void Txn::Rollback() {

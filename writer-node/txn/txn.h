@@ -256,6 +256,7 @@ class Txn {
 
  private:
   friend class TxnManager;
+  static constexpr char kConcurrentUpdate[] = "could not serialize access due to concurrent update";
   // Everything this transaction does with one key. base[kind - 1] is the oldest snapshot under
   // which it made an access of that kind; kNoBase: it made none; kPendingBase: made before the
   // statement had a snapshot.
