@@ -1,25 +1,10 @@
 #include "writer-node/binder/binder.h"
 
 #include "writer-node/binder/binder_impl.h"
+#include "writer-node/binder/guard.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
-namespace {
-
-// Runs fn and turns a BindFailure into a status with a character position.
-template <typename T, typename Fn>
-sql::SqlResult<T> Guard(const BindOptions& options, Fn&& fn) {
-  try {
-    return fn();
-  } catch (BindFailure& failure) {
-    if (failure.location >= 0 && !options.text.empty() && failure.status.position() == 0) {
-      failure.status.set_position(parser::CharacterPosition(options.text, failure.location));
-    }
-    return std::move(failure.status);
-  }
-}
-
-}  // namespace
 
 std::vector<std::string> EffectivePath(const std::vector<std::string>& path) {
   std::vector<std::string> out;
