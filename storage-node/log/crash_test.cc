@@ -172,7 +172,12 @@ class CrashRun {
 
 constexpr int kBatches = 90;
 
-enum class Fault { kOneCallFails, kPowerCut };
+enum class Fault {
+  kOneCallFails,        // EIO
+  kOneCallHasNoSpace,   // ENOSPC
+  kDiskFailsForAWhile,  // until the process has ended: it can't clean up, and the page cache stays
+  kPowerCut,
+};
 
 // Faults at the nth call of any kind, counted over the whole life of the log. False when the run
 // has no nth call any more.
@@ -182,21 +187,27 @@ bool RunWithFault(Fault fault, uint64_t nth, std::optional<uint64_t> keep_seed) 
   uint64_t calls = 0;
   bool reached = false;
   bool checking = false;  // the test's own reads are not what is tested
+  bool mended = false;
   fs.SetFaultHook([&](FileOp, const std::string&) {
-    if (checking) return Status::Ok();
+    if (checking || mended) return Status::Ok();
     calls++;
     reached = reached || calls == nth;
-    bool fails = fault == Fault::kPowerCut ? calls >= nth : calls == nth;
-    return fails ? IoError("injected") : Status::Ok();
+    const bool lasts = fault == Fault::kPowerCut || fault == Fault::kDiskFailsForAWhile;
+    if (lasts ? calls < nth : calls != nth) return Status::Ok();
+    return Status(fault == Fault::kOneCallHasNoSpace ? Code::kResourceExhausted : Code::kIoError,
+                  "injected");
   });
   for (int life = 0; life < 2; life++) {
+    mended = life > 0 && fault == Fault::kDiskFailsForAWhile;
     auto log = OpenLog(&fs);
-    if (!log.ok()) break;
+    EXPECT_TRUE(log.ok() || !mended) << "call " << nth << ": " << log.status().ToString();
+    if (!log.ok()) continue;
     checking = true;
     EXPECT_TRUE(run.Check(log->get())) << "call " << nth;
     checking = false;
-    // The second life is short, lest trimming hides what the first left behind.
-    run.Write(log->get(), life == 0 ? kBatches : static_cast<int>(nth % 4));
+    // The second life is short, lest trimming hides what the first left behind; on a mended
+    // disk mostly long enough to begin a segment.
+    run.Write(log->get(), life == 0 ? kBatches : static_cast<int>(nth % 4) + (mended ? 8 : 0));
   }
   fs.SetFaultHook(nullptr);
   CrashOptions crash;
@@ -245,6 +256,17 @@ TEST(LogCrash, EachCallFailsOnce) {
 
 TEST(LogCrash, EachCallFailsOnceAndUnsyncedWritesPartlySurvive) {
   EXPECT_GT(RunAllFaults(Fault::kOneCallFails, true), 200u);
+}
+
+TEST(LogCrash, EachCallFindsNoSpaceOnce) {
+  EXPECT_GT(RunAllFaults(Fault::kOneCallHasNoSpace, true), 200u);
+}
+
+// Seed 726 of the simulator: a spare whose sync had failed became a segment in the next process,
+// and was shorter than its header said after a power cut.
+TEST(LogCrash, TheDiskFailsFromEachCallOnAndTheNextProcessLosesPower) {
+  EXPECT_GT(RunAllFaults(Fault::kDiskFailsForAWhile, false), 200u);
+  EXPECT_GT(RunAllFaults(Fault::kDiskFailsForAWhile, true), 200u);
 }
 
 TEST(LogCrash, PowerCutAtEachCall) {

@@ -40,12 +40,12 @@ Status Log::Impl::OpenMeta(bool* found, Meta* meta) const {
   return Status::Ok();
 }
 
-// Sequences of the segments, and the spares that are fit for use; others are removed.
+// Sequences of the segments. Spares are removed.
 Status Log::Impl::ListSegments(std::vector<uint64_t>* sequences) {
   ASSIGN_OR_RETURN(std::vector<std::string> names, fs_->ListDir(options_.dir));
   for (const std::string& name : names) {
     if (auto sequence = SequenceOfName(name)) sequences->push_back(*sequence);
-    RETURN_IF_ERROR(spares_.Adopt(name));
+    RETURN_IF_ERROR(spares_.RemoveIfLeftOver(name));
   }
   std::sort(sequences->begin(), sequences->end());
   return Status::Ok();

@@ -21,27 +21,15 @@ std::string Spares::NewPath() {
   return env::JoinPath(options_.dir, std::string(kPrefix) + std::to_string(next_number_++));
 }
 
-bool Spares::Keeps(uint64_t bytes) const {
-  return bytes == options_.segment_bytes && ready_count_ < options_.spare_segments_max;
-}
-
 void Spares::Add(std::string path) {
   const std::lock_guard lock(ready_mu_);
   ready_.push_back(std::move(path));
   ready_count_ = ready_.size();
 }
 
-Status Spares::Adopt(const std::string& name) {
+Status Spares::RemoveIfLeftOver(const std::string& name) {
   if (!name.starts_with(kPrefix)) return Status::Ok();
-  const uint64_t number = std::strtoull(name.c_str() + kPrefix.size(), nullptr, 10);
-  next_number_ = std::max(next_number_.load(), number + 1);
-  const std::string path = env::JoinPath(options_.dir, name);
-  ASSIGN_OR_RETURN(std::unique_ptr<env::File> file, fs_->Open(path, env::OpenMode::kRead));
-  ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  file.reset();
-  if (!Keeps(size)) return fs_->Remove(path);
-  Add(path);
-  return Status::Ok();
+  return fs_->Remove(env::JoinPath(options_.dir, name));
 }
 
 void Spares::OnWritten(uint64_t offset) {
@@ -109,7 +97,9 @@ Result<std::string> Spares::Take(uint64_t bytes) {
 }
 
 Status Spares::Recycle(const std::string& path, uint64_t bytes) {
-  if (!Keeps(bytes)) return fs_->Remove(path);
+  if (bytes != options_.segment_bytes || ready_count_ >= options_.spare_segments_max) {
+    return fs_->Remove(path);
+  }
   std::string spare = NewPath();
   RETURN_IF_ERROR(fs_->Rename(path, spare));
   counters_.segments_recycled++;

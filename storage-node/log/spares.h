@@ -4,8 +4,10 @@
 // Hence the next file grows in step with the log, two bytes for each that the active segment takes
 // between one and three quarters, and past the page cache.
 //
-// What a spare holds means nothing, and one of another size is removed by the next opening: a crash
-// may come at any point.
+// What a spare holds means nothing, but its length must be durable, and only the process that saw
+// its sync succeed knows that: after a failed one Linux shows the file whole, and a later sync
+// succeeds without writing it (Rebello et al., ATC 2020). So each opening removes all spares, and a
+// crash may come at any point.
 //
 // Threads: Due, Fill and bytes from any thread, the rest from the log's writer, which waits for
 // Fill only if it needs the very file that is being filled.
@@ -28,9 +30,8 @@ class Spares {
   Spares(env::FileSystem* fs, const Options* options, Counters* counters)
       : fs_(fs), options_(*options), counters_(*counters) {}
 
-  // For each name in the log's directory when it is opened: keeps a spare that is fit for use,
-  // removes other spares, leaves the rest.
-  Status Adopt(const std::string& name);
+  // For each name in the log's directory when it is opened; leaves what is no spare.
+  Status RemoveIfLeftOver(const std::string& name);
 
   // The active segment has so many bytes now.
   void OnWritten(uint64_t offset);
@@ -50,7 +51,6 @@ class Spares {
  private:
   uint64_t StepBytes() const;
   std::string NewPath();
-  bool Keeps(uint64_t bytes) const;
   void Add(std::string path);
   // These need fill_mu_.
   Status BeginFilling();

@@ -16,7 +16,7 @@ namespace {
 using testing::FileOp;
 using testing::SimFileSystem;
 
-enum class Fault : uint8_t { kCallFails, kPowerCut };
+enum class Fault : uint8_t { kCallFails, kDiskFailsForAWhile, kPowerCut };
 
 // Version v, written by entry v, puts v into key v % 7, and every fifth deletes it.
 Bytes KeyOf(uint64_t v) {
@@ -124,6 +124,13 @@ bool RunWithFault(Fault fault, uint64_t nth) {
   }
   const bool reached = calls >= nth;
   files.SetFaultHook(nullptr);
+  if (fault == Fault::kDiskFailsForAWhile) {
+    // The next process sees in the page cache what a failed sync did not write.
+    auto store = run.Open();
+    EXPECT_TRUE(store.ok()) << store.status().ToString();
+    if (!store.ok()) return false;
+    run.Check(store->get());
+  }
   testing::CrashOptions crash;
   crash.in_order = true;
   if (nth % 2 == 0) crash.keep_unsynced_seed = nth * 7919;  // a part of what was not synced
@@ -167,6 +174,10 @@ void AtEachCall(Fault fault) {
 
 TEST(RocksCrash, EachCallFailsOnce) {
   AtEachCall(Fault::kCallFails);
+}
+
+TEST(RocksCrash, TheDiskFailsFromEachCallOnAndTheNextProcessLosesPower) {
+  AtEachCall(Fault::kDiskFailsForAWhile);
 }
 
 TEST(RocksCrash, PowerCutAtEachCall) {

@@ -169,6 +169,13 @@ TEST(Simulation, Seed5418) {
   RunPlan(plan);
 }
 
+// A spare whose sync had failed was taken for a segment by the member's next process.
+TEST(Simulation, Seed726) {
+  Plan plan = MakePlan(726, {{"members", 6}});
+  plan.length = Plan().length;
+  RunPlan(plan);
+}
+
 TEST(Simulation, ASeedRunsAlikeEachTime) {
   const Plan plan = MakePlan(7, {{"members", 6}, {"fault_every_ms", 500}});
   const RunResult once = RunPlan(plan);
