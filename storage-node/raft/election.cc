@@ -42,6 +42,7 @@ void Raft::Impl::TickLeader() {
   }
   if (transfer_target_ && ++transfer_elapsed_ >= options_.election_timeout_ticks) {
     transfer_target_ = MemberId(0);
+    send_wanted_ = true;  // for MaybeLeaveJoint
   }
   if (heartbeat_elapsed_ < options_.heartbeat_ticks) return;
   heartbeat_elapsed_ = 0;
@@ -190,6 +191,7 @@ Status Raft::Impl::TransferLeadership(MemberId target) {
   if (role_ != Role::kLeader) return Status(Code::kNotLeader, "only the leader can hand over");
   if (target == options_.id) {
     transfer_target_ = MemberId(0);
+    send_wanted_ = true;  // for MaybeLeaveJoint
     return Status::Ok();
   }
   const std::vector<MemberId>& voters = config().voters;

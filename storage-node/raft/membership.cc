@@ -267,9 +267,10 @@ Result<ConfigState> Raft::Impl::ConfigAt(LogIndex index) const {
   return Internal("no configuration at entry " + std::to_string(index.value()));
 }
 
-// Whoever leads when the joint entry is committed goes on, be it the one that began or not.
+// Whoever leads when the joint entry is committed goes on, be it the one that began or not. Not
+// during a hand-over: its target may be campaigning already, and would lose for lack of this entry.
 void Raft::Impl::MaybeLeaveJoint() {
-  if (config().outgoing.empty()) return;
+  if (config().outgoing.empty() || transfer_target_) return;
   if (configs_.back().index > commit_ && !Planted(Plant::kLeaveEarly)) return;
   AppendConfig(LeaveJoint(config()));
 }
@@ -284,6 +285,9 @@ void Raft::Impl::MaybeStepDown() {
     if (!IsVoter(config(), id) || progress.state != PeerState::kReplicate) continue;
     if (!best || progress.match > progress_.at(best).match) best = id;
   }
+  // The target of a hand-over has been told if it has the whole log: two would split the vote.
+  const auto target = progress_.find(transfer_target_);
+  if (target != progress_.end() && target->second.match == log_.last()) best = transfer_target_;
   if (best) SendTimeoutNow(best);
   BecomeFollower(term_, MemberId(0));
 }
