@@ -168,7 +168,7 @@ void CommitPipe::CheckTimeouts() {
     Requeue(id);
   }
   if (!batches_.empty()) {
-    timeout_timer_ = loop_.RunAfter(kBatchTimeout / 2, [this] { CheckTimeouts(); });
+    timeout_timer_ = loop_.RunAfter(kBatchTimeout / 10, [this] { CheckTimeouts(); });
   }
   if (!late.empty()) Flush();
 }

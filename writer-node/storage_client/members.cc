@@ -114,7 +114,7 @@ void Members::Start(Member* member) {
   rpc::ChannelClient::Events events;
   events.on_up = [this, id](rpc::Channel&) {
     logger_.Info("member connected", {{"member", id}});
-    Send(id, wire::FrameType::kWatchGroup, NextRequestId(), Bytes());
+    AskForGroup(id);
     events_.on_up(id);
   };
   events.on_down = [this, id](const Status& why) { OnDown(id, why); };
@@ -150,13 +150,28 @@ MemberId Members::Nearest(MemberId not_this) const {
 }
 
 bool Members::IsSuspect(MemberId id) const {
-  return id && id == suspect_ && loop_.clock().Monotonic() < suspect_until_;
+  const auto it = members_.find(id);
+  return it != members_.end() && loop_.clock().Monotonic() < it->second.suspect_until;
 }
 
+// Members go silent together, a zone's for instance, and to find that out request by request costs
+// a timeout for each. So all are doubted and asked at once for the group, which any of them tells
+// from memory. Whom a request goes to decides nothing about its outcome.
 void Members::Suspect(MemberId id) {
-  suspect_ = id;
-  suspect_until_ = loop_.clock().Monotonic() + kSuspectFor;
   if (leader_ == id) leader_ = MemberId();
+  const env::MonotonicTime until = loop_.clock().Monotonic() + kSuspectFor;
+  for (auto& [other, member] : members_) {
+    if (other == id) {
+      member.suspect_until = until;
+    } else if (!leader_ && !IsSuspect(other)) {
+      member.suspect_until = until;
+      AskForGroup(other);
+    }
+  }
+}
+
+void Members::AskForGroup(MemberId id) {
+  Send(id, wire::FrameType::kWatchGroup, NextRequestId(), Bytes());
 }
 
 MemberId Members::LeaderOrProbe() {
@@ -165,7 +180,7 @@ MemberId Members::LeaderOrProbe() {
     const MemberId id = order_[probe_++ % order_.size()];
     if (up(id) && !IsSuspect(id)) return id;
   }
-  return up(suspect_) ? suspect_ : MemberId();
+  return MemberId();
 }
 
 bool Members::Send(MemberId to, wire::FrameType type, uint64_t request_id, Bytes payload) {
@@ -176,9 +191,9 @@ bool Members::Send(MemberId to, wire::FrameType type, uint64_t request_id, Bytes
 }
 
 void Members::OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView payload) {
-  if (from == suspect_) suspect_ = MemberId();
-  if (type == static_cast<uint8_t>(wire::FrameType::kGroup)) return OnGroup(from, payload);
   const auto member = members_.find(from);
+  if (member != members_.end()) member->second.suspect_until = {};
+  if (type == static_cast<uint8_t>(wire::FrameType::kGroup)) return OnGroup(from, payload);
   if (member != members_.end() && type != static_cast<uint8_t>(wire::FrameType::kStreamBatch)) {
     member->second.last_answer = loop_.clock().Monotonic();
   }

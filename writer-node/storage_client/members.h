@@ -68,8 +68,8 @@ class Members {
   // word: those that miss it, too, still name it for a while, and would be asked as fast as they
   // answer.
   void set_leader(MemberId id) { leader_ = IsSuspect(id) || !up(id) ? MemberId() : id; }
-  // It did not answer in time: forgotten as leader, and asked last until a frame comes from it, at
-  // most for a second.
+  // It did not answer in time: forgotten as leader, and not asked until a frame comes from it, at
+  // most for a second. If no leader is known then, all others have to give a sign of life as well.
   void Suspect(MemberId id);
   // When it last answered anything; what it streams is no answer. Long ago for one that is gone.
   env::MonotonicTime last_answer(MemberId id) const {
@@ -77,7 +77,7 @@ class Members {
     return it == members_.end() ? env::MonotonicTime() : it->second.last_answer;
   }
   // What to ask for the leader now: the known one if its channel is up, else the next in turn that
-  // is.
+  // is up and no suspect. None: ask again after a pause.
   MemberId LeaderOrProbe();
 
   // Queues a frame; false when the channel is down. Request ids come from NextRequestId().
@@ -100,6 +100,7 @@ class Members {
     MemberAddress address;
     std::unique_ptr<rpc::ChannelClient> client;
     env::MonotonicTime last_answer;
+    env::MonotonicTime suspect_until;
   };
   void OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView payload);
   void OnDown(MemberId id, const Status& why);
@@ -107,6 +108,8 @@ class Members {
   void OnGroup(MemberId from, ByteView payload);
   void SetMembers(const std::vector<MemberAddress>& wanted);
   void Arrange();
+  void AskForGroup(MemberId id);
+  bool IsSuspect(MemberId id) const;
 
   env::Loop& loop_;
   env::Network& network_;
@@ -118,10 +121,7 @@ class Members {
   LogIndex group_;
   std::map<MemberId, Member> members_;
   std::vector<MemberId> order_;
-  bool IsSuspect(MemberId id) const;
   MemberId leader_;
-  MemberId suspect_;
-  env::MonotonicTime suspect_until_;
   size_t probe_ = 0;
   uint64_t last_request_id_ = 0;
   uint64_t calls_ = 0;
