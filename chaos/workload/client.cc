@@ -110,6 +110,7 @@ Connection* RovingSession::Get() {
         Connection::Open(options_.targets[target_], options_.credentials, options_.connect_timeout);
     if (opened.ok()) {
       connection_ = std::move(*opened);
+      connected_at_ = env::SystemClock().Monotonic();
       return connection_.get();
     }
     target_ = (target_ + 1) % options_.targets.size();
@@ -122,11 +123,27 @@ void RovingSession::MoveOn() {
   target_ = (target_ + 1) % options_.targets.size();
 }
 
+void RovingSession::ReturnIfDue() {
+  constexpr env::Duration kStay = std::chrono::seconds(2);
+  if (target_ == home_ || connection_ == nullptr) return;
+  if (env::SystemClock().Monotonic() - connected_at_ < kStay) return;
+  connection_.reset();
+  target_ = home_;
+}
+
 void RunClient(BankRun& run, int client) {
   env::SeededRandom random(run.options.seed * 1000 + static_cast<uint64_t>(client));
   RovingSession session(run.options, static_cast<size_t>(client));
   int64_t id = client * kIdsPerClient;
-  while (!run.stop) Carry(run, session, Draw(run.options, random, ++id));
+  // Clients that only ever move on end up on one writer after a few faults: nothing conflicts
+  // across writers any more, and that writer's absence looks like the cluster's. Knocking at one
+  // that is still away takes time, so it is done only where each writer has a client that writes
+  // meanwhile.
+  const bool returns = static_cast<size_t>(run.options.clients) >= run.options.targets.size();
+  while (!run.stop) {
+    Carry(run, session, Draw(run.options, random, ++id));
+    if (returns) session.ReturnIfDue();
+  }
 }
 
 void RunReader(BankRun& run) {

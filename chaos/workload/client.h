@@ -14,17 +14,21 @@ namespace borealis::chaos {
 class RovingSession {
  public:
   RovingSession(const BankOptions& options, size_t first_target)
-      : options_(options), target_(first_target % options.targets.size()) {}
+      : options_(options), home_(first_target % options.targets.size()), target_(home_) {}
 
   // The open connection, or null: nothing answered in one try each (the caller tries again).
   Connection* Get();
   // The connection is no good any more: the next Get() starts with the next target.
   void MoveOn();
+  // Between transactions: after two seconds elsewhere, the next Get() starts with the first target.
+  void ReturnIfDue();
   const std::string& target_name() const { return options_.targets[target_].name; }
 
  private:
   const BankOptions& options_;
+  const size_t home_;
   size_t target_;
+  env::MonotonicTime connected_at_;
   std::unique_ptr<Connection> connection_;
 };
 
