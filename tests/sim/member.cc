@@ -274,7 +274,9 @@ void Member::StopCleanly() {
 
 void Member::OnFatal(uint64_t life, const Status& why) {
   if (life != life_ || dying_) return;
-  if (!disk_faulty()) {
+  // A store whose write has failed stays failed, and its member may meet that much later.
+  const bool store_failed = life == store_error_life_ && why.message() == store_error_.message();
+  if (!disk_faulty() && !store_failed) {
     world_.findings.Fail("needless_stop", "member ", id_,
                          " stopped though nothing was wrong with it: ", why.ToString());
   }
@@ -299,6 +301,7 @@ void Member::FailFileCall(FileOp op, uint64_t nth, Status status) {
 void Member::FailStore(Status status) {
   disk_faulty_ = true;
   restored_ = false;
+  store_error_ = status;
   store_disk_.FailNextWrite(std::move(status));
 }
 
@@ -359,6 +362,7 @@ void Member::Restore() {
   store_disk_.FailNextWrite(Status::Ok());
   sync_max_ = kSyncMax;
   die_at_call_ = 0;
+  if (!restored_ && !store_error_.ok()) store_error_life_ = life_;
   if (!restored_) excused_until_ = std::max(world_.Now(), stalled_until_) + kAftermath;
   restored_ = true;
 }

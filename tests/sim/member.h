@@ -130,6 +130,8 @@ class Member {
   bool disk_faulty_ = false;
   bool restored_ = true;              // the faults of its disk are over
   env::MonotonicTime excused_until_;  // for what they have begun
+  Status store_error_;                // the last that was injected
+  uint64_t store_error_life_ = 0;     // the last process that can have met it
   bool damaged_ = false;              // its disk holds something else than it was given
   bool forgetful_ = false;            // so that the end of its log may be gone without a trace
   bool wiped_ = false;

@@ -176,6 +176,14 @@ TEST(Simulation, Seed726) {
   RunPlan(plan);
 }
 
+// The check's mistake: a store failed while it made a snapshot, and its next write came only when
+// the disk had been well again for over a second. To stop then is right.
+TEST(Simulation, Seed2189) {
+  Plan plan = MakePlan(2189, {{"members", 6}});
+  plan.length = Plan().length;
+  RunPlan(plan);
+}
+
 TEST(Simulation, ASeedRunsAlikeEachTime) {
   const Plan plan = MakePlan(7, {{"members", 6}, {"fault_every_ms", 500}});
   const RunResult once = RunPlan(plan);
