@@ -15,7 +15,8 @@ constexpr env::Duration kAttemptTimeout = std::chrono::milliseconds(500);
 constexpr env::Duration kAttemptTimeoutMax = std::chrono::seconds(4);
 // Between attempts that were refused at once (an election is under way).
 constexpr env::Duration kPause = std::chrono::milliseconds(10);
-constexpr env::Duration kSuspectFor = std::chrono::seconds(1);
+// Between two questions to a suspect.
+constexpr env::Duration kAskAgainAfter = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -151,7 +152,7 @@ MemberId Members::Nearest(MemberId not_this) const {
 
 bool Members::IsSuspect(MemberId id) const {
   const auto it = members_.find(id);
-  return it != members_.end() && loop_.clock().Monotonic() < it->second.suspect_until;
+  return it != members_.end() && it->second.suspect;
 }
 
 // Members go silent together, a zone's for instance, and to find that out request by request costs
@@ -159,14 +160,23 @@ bool Members::IsSuspect(MemberId id) const {
 // from memory. Whom a request goes to decides nothing about its outcome.
 void Members::Suspect(MemberId id) {
   if (leader_ == id) leader_ = MemberId();
-  const env::MonotonicTime until = loop_.clock().Monotonic() + kSuspectFor;
+  if (IsSuspect(id)) return;  // one more request to it has timed out: nothing new
   for (auto& [other, member] : members_) {
-    if (other == id) {
-      member.suspect_until = until;
-    } else if (!leader_ && !IsSuspect(other)) {
-      member.suspect_until = until;
-      AskForGroup(other);
-    }
+    if (member.suspect || (other != id && leader_)) continue;
+    member.suspect = true;
+    member.ask_again = loop_.clock().Monotonic() + kAskAgainAfter;
+    // This one owes an answer already. If it lives and can't give that, others get their turn
+    // first.
+    if (other != id) AskForGroup(other);
+  }
+}
+
+void Members::AskSuspectsAgain() {
+  const env::MonotonicTime now = loop_.clock().Monotonic();
+  for (auto& [id, member] : members_) {
+    if (!member.suspect || now < member.ask_again) continue;
+    member.ask_again = now + kAskAgainAfter;
+    AskForGroup(id);
   }
 }
 
@@ -176,6 +186,7 @@ void Members::AskForGroup(MemberId id) {
 
 MemberId Members::LeaderOrProbe() {
   if (leader_ && up(leader_)) return leader_;
+  AskSuspectsAgain();
   for (size_t i = 0; i < order_.size(); ++i) {
     const MemberId id = order_[probe_++ % order_.size()];
     if (up(id) && !IsSuspect(id)) return id;
@@ -192,7 +203,7 @@ bool Members::Send(MemberId to, wire::FrameType type, uint64_t request_id, Bytes
 
 void Members::OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView payload) {
   const auto member = members_.find(from);
-  if (member != members_.end()) member->second.suspect_until = {};
+  if (member != members_.end()) member->second.suspect = false;
   if (type == static_cast<uint8_t>(wire::FrameType::kGroup)) return OnGroup(from, payload);
   if (member != members_.end() && type != static_cast<uint8_t>(wire::FrameType::kStreamBatch)) {
     member->second.last_answer = loop_.clock().Monotonic();

@@ -68,8 +68,9 @@ class Members {
   // word: those that miss it, too, still name it for a while, and would be asked as fast as they
   // answer.
   void set_leader(MemberId id) { leader_ = IsSuspect(id) || !up(id) ? MemberId() : id; }
-  // It did not answer in time: forgotten as leader, and not asked until a frame comes from it, at
-  // most for a second. If no leader is known then, all others have to give a sign of life as well.
+  // It did not answer in time: forgotten as leader, and not taken for one until a frame comes from
+  // it, which is asked for each second while a leader is looked for. If none is known now, all
+  // others have to give a sign of life as well.
   void Suspect(MemberId id);
   // When it last answered anything; what it streams is no answer. Long ago for one that is gone.
   env::MonotonicTime last_answer(MemberId id) const {
@@ -100,7 +101,8 @@ class Members {
     MemberAddress address;
     std::unique_ptr<rpc::ChannelClient> client;
     env::MonotonicTime last_answer;
-    env::MonotonicTime suspect_until;
+    bool suspect = false;
+    env::MonotonicTime ask_again;  // a suspect, for a sign of life
   };
   void OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView payload);
   void OnDown(MemberId id, const Status& why);
@@ -109,6 +111,7 @@ class Members {
   void SetMembers(const std::vector<MemberAddress>& wanted);
   void Arrange();
   void AskForGroup(MemberId id);
+  void AskSuspectsAgain();
   bool IsSuspect(MemberId id) const;
 
   env::Loop& loop_;

@@ -82,5 +82,24 @@ TEST(StorageClient, WhoIsCutOffWithTheLeaderIsNotWaitedFor) {
   }
 }
 
+TEST(StorageClient, TheSilentAreLeftAloneHoweverLongTheElectionTakes) {
+  WithMembers([](Fixture& f) {
+    ASSERT_TRUE(f.Put("a", "1").ok());
+    f.member(1).mute = f.member(3).mute = true;
+    f.loop.RunAfter(std::chrono::milliseconds(2500), [&] { f.group.leader = MemberId(2); });
+    EXPECT_TRUE(f.Put("a", "2", Milliseconds(10000)).ok());
+    EXPECT_FALSE(f.member(3).ignored.contains(FrameType::kCommitBatch));
+  });
+}
+
+TEST(StorageClient, ALeaderThatWasSilentIsFoundAgain) {
+  WithMembers([](Fixture& f) {
+    ASSERT_TRUE(f.Put("a", "1").ok());
+    f.member(1).mute = true;
+    f.loop.RunAfter(std::chrono::milliseconds(700), [&] { f.member(1).mute = false; });
+    EXPECT_TRUE(f.Put("a", "2", Milliseconds(10000)).ok());
+  });
+}
+
 }  // namespace
 }  // namespace borealis::storage_client::test
