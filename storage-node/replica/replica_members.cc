@@ -73,6 +73,15 @@ void Replica::TickGroup() {
   if (now - group_followed_ < std::chrono::seconds(1)) return;
   group_followed_ = now;
   FollowGroup();
+  // Who leads or looks for votes needs answers. Once the group has changed, a peer may be silent
+  // for not knowing where to send them: the connection's greeting was of a group that did not name
+  // this member yet, or has been forgotten.
+  if (raft_->leader() && !is_leader()) return;
+  const auto config = raft_->ConfigAt(raft_->last_index());
+  if (!config.ok() || !config->index) return;
+  for (const MemberId peer : links_->peers()) {
+    if (!InContact(peer)) links_->SendFrame(peer, wire::FrameType::kGroup, 0, group_in_force());
+  }
 }
 
 void Replica::CountLagOf(const std::vector<MemberId>& members) {
