@@ -23,7 +23,8 @@ RunResult RunPlan(const Plan& plan) {
 
 // For members without writers and drawn faults.
 struct QuietWorld : World {
-  explicit QuietWorld(int members) : World(Plan{.members = members}) { sink = &nowhere; }
+  explicit QuietWorld(const Plan& plan) : World(plan) { sink = &nowhere; }
+  explicit QuietWorld(int members) : QuietWorld(Plan{.members = members}) {}
   obs::LogSink nowhere{time.clock(), [](obs::Level, std::string_view) {}};
 };
 
@@ -67,7 +68,7 @@ TEST(Member, ALearnerVotesOnlyWhenItHasNamedTheLevel) {
 
 class SixMembers : public ::testing::Test {
  protected:
-  SixMembers() {
+  explicit SixMembers(const Plan& plan = {.members = 6}) : world_(plan) {
     for (const MemberId id : world_.group) members_.emplace_back(world_, id).Start();
     Settle();
     leader_ = &members_.at(members_[0].replica().leader().value() - 1);
@@ -102,7 +103,7 @@ class SixMembers : public ::testing::Test {
     }
   }
 
-  QuietWorld world_{6};
+  QuietWorld world_;
   std::deque<Member> members_;
   Member* leader_;
   Member* follower_;  // of equals, it would be handed the leadership
@@ -182,6 +183,61 @@ TEST(Simulation, Seed2189) {
   Plan plan = MakePlan(2189, {{"members", 6}});
   plan.length = Plan().length;
   RunPlan(plan);
+}
+
+// The follower is away while another member is replaced, and comes back when the newcomer leads.
+class MissedReplacement : public SixMembers {
+ protected:
+  MissedReplacement() : SixMembers(EntryByEntry()) {}
+  static Plan EntryByEntry() {
+    Plan plan{.members = 6};
+    plan.append_bytes_max = 1;
+    plan.inflight_appends = 1;
+    return plan;
+  }
+  void Change(const raft::ConfigChange& change) {
+    const auto began = leader_->replica().ChangeMembers(change);
+    EXPECT_TRUE(began.ok()) << began.status().ToString();
+    Settle();
+  }
+  void AddLearner(MemberId id) {
+    raft::ConfigChange change;
+    change.add_learners = {{id, World::AddressOf(id), ""}};
+    Change(change);
+  }
+  void ReplaceWithoutTheFollower() {
+    for (const Member& other : members_) {
+      if (&other != follower_) world_.fabric.Cut(follower_->host(), other.host());
+    }
+    members_.emplace_back(world_, kNewcomer).Start();
+    AddLearner(kNewcomer);
+    raft::ConfigChange change;
+    change.promote = {kNewcomer};
+    change.remove = {members_[leader_ == &members_[5] ? 4 : 5].id()};
+    Change(change);
+  }
+  void ExpectFollowerToCatchUpWithTheNewcomer() {
+    ASSERT_TRUE(leader_->replica().TransferLeadership(kNewcomer).ok());
+    ASSERT_EQ(LeaderSoonAfter(), kNewcomer);
+    world_.fabric.HealAll();
+    Settle();
+    EXPECT_EQ(follower_->replica().status().raft.last,
+              members_.back().replica().status().raft.last);
+  }
+
+  static constexpr MemberId kNewcomer{25};
+};
+
+// As in seed 4544: copying the log, it passes through groups that don't name it, and dials those.
+TEST_F(MissedReplacement, TheNewcomerHadDialledBeforeItWasInTheGroup) {
+  for (uint64_t id = 20; id < 25; ++id) {
+    AddLearner(MemberId(id));
+    raft::ConfigChange change;
+    change.remove = {MemberId(id)};
+    Change(change);
+  }
+  ReplaceWithoutTheFollower();
+  ExpectFollowerToCatchUpWithTheNewcomer();
 }
 
 TEST(Simulation, ASeedRunsAlikeEachTime) {
