@@ -1,7 +1,7 @@
 // How the client finds the leader.
 #include <gtest/gtest.h>
 
-#include "writer-node/storage_client/test_members.h"
+#include "writer-node/storage_client/members_test_util.h"
 
 namespace borealis::storage_client::test {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "writer-node/storage_client/test_members.h"
+#include "writer-node/storage_client/members_test_util.h"
 
 namespace borealis::storage_client::test {
 namespace {
