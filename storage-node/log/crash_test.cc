@@ -206,7 +206,7 @@ bool RunWithFault(Fault fault, uint64_t nth, std::optional<uint64_t> keep_seed) 
     EXPECT_TRUE(run.Check(log->get())) << "call " << nth;
     checking = false;
     // The second life is short, lest trimming hides what the first left behind; on a mended
-    // disk mostly long enough to begin a segment.
+    // disk somewhat longer, so that it may begin a segment.
     run.Write(log->get(), life == 0 ? kBatches : static_cast<int>(nth % 4) + (mended ? 8 : 0));
   }
   fs.SetFaultHook(nullptr);

@@ -1,6 +1,6 @@
 // The binder's inside. Private to this module.
 //
-// Failures travel as exceptions from where they are found to the entry points in binder.cc, which
+// Failures travel as exceptions from where they are found to the entry points (guard.h), which
 // turn them into SqlStatus with a character position; none leaves the module.
 #pragma once
 
