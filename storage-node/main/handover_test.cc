@@ -1,4 +1,6 @@
-// Leaders that are stopped by SIGTERM under load: every write succeeds, and the gap is short.
+// Leaders that are stopped by SIGTERM or get a slow disk under load: every write succeeds, and
+// soon. The bounds here leave room for a busy machine; tests/soak/test_promised_times holds the
+// figures that these tests record to the exact ones.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -16,7 +18,6 @@ namespace {
 
 using Time = env::MonotonicTime;
 
-constexpr size_t kHandovers = 60;
 constexpr int kWriters = 4;
 constexpr double kGapMsMax = 50;
 constexpr auto kQuiet = std::chrono::milliseconds(100);
@@ -121,12 +122,13 @@ bool WaitReady(TestCluster& cluster, int member) {
 }
 
 TEST(HandoverTest, SigtermUnderLoadLosesNoWriteAndLittleTime) {
-  TestCluster cluster(3);
+  const size_t count = SizeFromEnvironment("BOREALIS_HANDOVERS", 60);
+  TestCluster cluster(SizeFromEnvironment("BOREALIS_MEMBERS", 3));
   ASSERT_NE(cluster.Leader(), 0);
   std::vector<std::unique_ptr<Load>> loads;
   for (int i = 1; i <= kWriters; ++i) loads.push_back(std::make_unique<Load>(cluster, i));
   std::vector<Window> quiet, handovers;
-  for (size_t i = 0; i < kHandovers; ++i) {
+  for (size_t i = 0; i < count; ++i) {
     const int leader = cluster.Leader();
     ASSERT_NE(leader, 0);
     const auto before = Now();
@@ -143,7 +145,7 @@ TEST(HandoverTest, SigtermUnderLoadLosesNoWriteAndLittleTime) {
   int resent = 0;
   for (auto& load : loads) {
     load->Stop();
-    EXPECT_GE(load->done().size(), kHandovers);
+    EXPECT_GE(load->done().size(), count);
     times.insert(times.end(), load->done().begin(), load->done().end());
     failed += load->failed();
     resent += load->resent();
@@ -153,16 +155,18 @@ TEST(HandoverTest, SigtermUnderLoadLosesNoWriteAndLittleTime) {
   // What the machine does to a commit when nobody hands over: it may be busy with other things.
   const double noise = Percentile(GapsMs(times, quiet), 90);
   const double p99 = Percentile(gaps, 99);
-  std::cout << kHandovers << " hand-overs, " << times.size() << " commits, " << resent
+  std::cout << count << " hand-overs, " << times.size() << " commits, " << resent
             << " resent, gap p50 " << Percentile(gaps, 50) << " ms, p99 " << p99
             << " ms; without a hand-over p90 " << noise << " ms\n";
+  RecordProperty("p50_ms", std::to_string(Percentile(gaps, 50)));
+  RecordProperty("p99_ms", std::to_string(p99));
+  RecordProperty("max_ms", std::to_string(gaps.back()));
   EXPECT_EQ(failed, 0);
   // An election is three syncs one after the other, a commit is one. The goal is for the p99, which
   // of so few is the longest: any other process of this machine can make that.
   EXPECT_LE(Percentile(gaps, 90), kGapMsMax + 3 * noise);
 }
 
-// A grey failure: the leader answers all, but its log takes long to sync.
 // After an election, and when the preferred zone's member is back.
 TEST(HandoverTest, TheLeaderGoesToTheBestZoneThatHasAMember) {
   TestCluster cluster(3, {"--leader-zones=z2,z1"});
@@ -180,16 +184,17 @@ TEST(HandoverTest, TheLeaderGoesToTheBestZoneThatHasAMember) {
   EXPECT_TRUE(leads(2));
 }
 
+// A grey failure: the leader answers all, but its log takes long to sync.
 TEST(HandoverTest, ALeaderWithASlowDiskHandsOver) {
-  constexpr auto kBefore = std::chrono::seconds(3), kDetected = std::chrono::seconds(2),
-                 kAfter = std::chrono::seconds(5);
+  constexpr auto kDetected = std::chrono::seconds(2);
   constexpr int kSyncDelayMs = 100;
-  TestCluster cluster(3);
+  const std::chrono::seconds measured(SizeFromEnvironment("BOREALIS_MEASURED_SECONDS", 4));
+  TestCluster cluster(SizeFromEnvironment("BOREALIS_MEMBERS", 3));
   const int leader = cluster.Leader();
   ASSERT_NE(leader, 0);
   std::vector<std::unique_ptr<Load>> loads;
   for (int i = 1; i <= kWriters; ++i) loads.push_back(std::make_unique<Load>(cluster, i));
-  env::BlockThreadFor(kBefore);
+  env::BlockThreadFor(measured);
   rpc::AdminClient admin;
   v1::SlowDiskRequest slow;
   slow.set_sync_delay_ms(kSyncDelayMs);
@@ -202,7 +207,7 @@ TEST(HandoverTest, ALeaderWithASlowDiskHandsOver) {
   env::BlockThreadFor(kDetected);
   const int next = cluster.Leader();
   EXPECT_NE(next, leader);
-  env::BlockThreadFor(kAfter);
+  env::BlockThreadFor(measured);
   EXPECT_EQ(cluster.Leader(), next);  // and leadership stays there
   std::vector<double> before, after;
   for (auto& load : loads) {
@@ -221,6 +226,8 @@ TEST(HandoverTest, ALeaderWithASlowDiskHandsOver) {
   std::cout << "commits before: p50 " << Percentile(before, 50) << " ms, p99 "
             << Percentile(before, 99) << " ms; from 2 s after the fault on: p50 "
             << Percentile(after, 50) << " ms, p99 " << Percentile(after, 99) << " ms\n";
+  RecordProperty("p99_before_ms", std::to_string(Percentile(before, 99)));
+  RecordProperty("p99_ms", std::to_string(Percentile(after, 99)));
   // The fault adds its whole delay to each commit. At most 20% more are allowed; the rest is the
   // machine's noise, which is in the tail above all.
   EXPECT_LE(Percentile(after, 50), 1.2 * Percentile(before, 50) + kSyncDelayMs / 10.0);

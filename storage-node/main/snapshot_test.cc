@@ -192,7 +192,7 @@ int LoseAMember(TestCluster& cluster) {
   // Nothing above this can be on its disk.
   const uint64_t last = StatusOf(cluster, leader).durable_index();
   EXPECT_GT(last, 0u);
-  for (int member = 1; member <= 3; ++member) {
+  for (int member = 1; member <= cluster.members(); ++member) {
     if (member == away) continue;
     const auto metric = [&](const std::string& name) { return Metric(cluster, member, name); };
     const double written = metric("borealis_storage_log_written_bytes");
@@ -214,7 +214,7 @@ void ExpectEqualHashes(TestCluster& cluster) {
     seen.clear();
     bool equal = true;
     const auto first = StatusOf(cluster, 1);
-    for (int member = 1; member <= 3; ++member) {
+    for (int member = 1; member <= cluster.members(); ++member) {
       const auto status = StatusOf(cluster, member);
       seen += " " + std::to_string(status.verdict_hash_index()) + ":" + status.verdict_hash();
       equal = equal && status.verdict_hash_index() == first.verdict_hash_index() &&
@@ -244,7 +244,7 @@ void CheckTheRestored(TestCluster& cluster, Load& load, int restored, TxnId witn
   EXPECT_EQ(conflict->kind, VerdictKind::kConflict) << "the window, or what left it";
   const auto version = cluster.Client(restored)->ReadIndex();
   ASSERT_TRUE(version.ok());
-  for (int member = 1; member <= 3; ++member) {
+  for (int member = 1; member <= cluster.members(); ++member) {
     const auto value = cluster.Client(member)->GetInTime(Key("witness"), *version);
     ASSERT_TRUE(value.ok()) << value.status().ToString();
     EXPECT_EQ(**value, "once");
@@ -270,7 +270,8 @@ bool CaughtUp(TestCluster& cluster, int member, int leader) {
 }
 
 TEST(SnapshotTest, AMemberThatWasAwayTooLongCatchesUpWhileWritesGoOn) {
-  TestCluster cluster(3, {"--chaos-enabled", "--log-bytes-max=64MiB", "--window-keys=100000"});
+  TestCluster cluster(SizeFromEnvironment("BOREALIS_MEMBERS", 3),
+                      {"--chaos-enabled", "--log-bytes-max=64MiB", "--window-keys=100000"});
   TxnId witness;
   const wire::Verdict first = CommitWitness(cluster, &witness);
   Load load(cluster, 4, 512);
@@ -302,12 +303,15 @@ TEST(SnapshotTest, AMemberThatWasAwayTooLongCatchesUpWhileWritesGoOn) {
       "batch of %lu %.1f ms, longest %.0f ms; logs take",
       took, Metric(cluster, away, "borealis_storage_snapshot_received_bytes") / 1e6, rate, peak,
       static_cast<unsigned long>(kBatch), p99, gap * 1e3);
-  for (int member = 1; member <= 3; ++member) {
+  for (int member = 1; member <= cluster.members(); ++member) {
     const double bytes = Metric(cluster, member, "borealis_storage_log_disk_bytes");
     printf(" %.0f", bytes / 1e6);
     EXPECT_LT(bytes, 2.0 * (64 << 20)) << member;
   }
   printf(" MB\n");
+  RecordProperty("seconds", std::to_string(took));
+  RecordProperty("rate", std::to_string(rate));
+  RecordProperty("peak", std::to_string(peak));
   EXPECT_LT(took, 120);
   CheckTheRestored(cluster, load, away, witness, first);
 }

@@ -20,8 +20,8 @@
 namespace borealis::storage_main {
 namespace {
 
-// Ports that were free a moment ago, all different. Below the ephemeral range's usual start nothing
-// hands them out again by chance between here and the member's bind.
+// Ports that were free a moment ago, all different. Linux gives odd ones to bind() and even ones to
+// connect() while it can, so no connection takes that of a member that is down.
 std::vector<uint16_t> FreePorts(size_t count) {
   std::vector<int> sockets;
   std::vector<uint16_t> ports;
@@ -331,6 +331,11 @@ Incarnation TestCluster::Allocate(const std::string& name, uint64_t nonce) {
     return *wire::DecodeIncarnationId(frame->payload);
   }
   return Incarnation();
+}
+
+int SizeFromEnvironment(const char* variable, int otherwise) {
+  const char* text = getenv(variable);
+  return text == nullptr ? otherwise : std::stoi(text);
 }
 
 int RunStorage(const std::vector<std::string>& args, std::string* output) {

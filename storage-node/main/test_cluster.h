@@ -99,6 +99,9 @@ class TestWriter {
   std::map<int, std::unique_ptr<TestClient>> clients_;
 };
 
+// The number in that variable of the environment, by which tests/soak makes a test larger.
+int SizeFromEnvironment(const char* variable, int otherwise);
+
 // Runs the program with these arguments until it ends; its exit code, with stderr in *output.
 int RunStorage(const std::vector<std::string>& args, std::string* output);
 
