@@ -7,7 +7,21 @@ import subprocess
 import time
 
 ROOT = pathlib.Path(os.environ["BOREALIS_ROOT"])
-DATA_PLANE = ("common", "proto", "storage-node", "writer-node", "chaos")
+MEMBERS = ("common", "proto", "storage-node")
+DATA_PLANE = (*MEMBERS, "writer-node", "chaos")
+# Table -> the folders whose change makes its lines stale, or the module from whose links they follow.
+TESTED = {
+    "chaos.md": (*DATA_PLANE, "operator", "charts", "crds", "images", "examples"),
+    "failovers.md": (*DATA_PLANE, "operator"),
+    "fuzzing.md": DATA_PLANE,  # for the column only: its lines count by their formats (fuzzing.py)
+    "large-transactions.md": DATA_PLANE,
+    "leader-kills.md": DATA_PLANE,
+    "members.md": (*DATA_PLANE, "operator"),
+    "power-cuts.md": DATA_PLANE,
+    "promised-times.md": MEMBERS,
+    "sanitizers.md": (*DATA_PLANE, "operator"),
+    "simulation.md": "sim",
+}
 
 
 def linked_by(module):
@@ -20,7 +34,7 @@ def linked_by(module):
     return tuple(modules[name][0] for name in found)
 
 
-def tested_commit(code=DATA_PLANE):
+def tested_commit(code):
     """The last commit that touched what runs (unit tests, fuzz targets and plans for planted bugs don't); with `+` when files differ from it."""
     code = (*code, ":(exclude,glob)**/*_test.cc", ":(exclude,glob)**/*_fuzz.cc", ":(exclude)tests/sim/mutants/",
             ":(exclude,glob)storage-node/main/test_*")
@@ -34,7 +48,8 @@ def tested_commit(code=DATA_PLANE):
 class Record:
     """A table whose columns begin with date, commit and machine."""
 
-    def __init__(self, name, code=DATA_PLANE):
+    def __init__(self, name):
+        code = linked_by(TESTED[name]) if isinstance(TESTED[name], str) else TESTED[name]
         self.file, self.commit = ROOT / "docs/evidence" / name, tested_commit(code)
 
     def lines(self, any_commit=False):
@@ -56,8 +71,10 @@ class Record:
             self.add(what, *["-"] * cells, f"FAILED: {str(error)[:200]}")
             raise
 
+    def failures(self):
+        return [row for row in self.lines() if not row[-1].startswith(("passed", "no report", "as it must be"))]
+
     def require_no_failure(self):
         """Another run must not make a failure of the same code forgotten."""
-        failed = [row for row in self.lines() if row[-1].startswith("FAILED")]
-        if failed:
+        if failed := self.failures():
             raise AssertionError(f"{self.commit} has {len(failed)} lines in {self.file} that failed, the first: {failed[0]}")

@@ -59,6 +59,15 @@ def digest(target):
     return made.strip()[:10]
 
 
+def seconds_recorded(record, target, formats):
+    """CPU seconds that RECORD has for the target with that digest: those before a finding don't count."""
+    seconds = 0
+    for line in record.lines(any_commit=True):
+        if line[:2] == [target, formats]:
+            seconds = seconds + float(line[2]) if line[4] == "passed" else 0
+    return seconds
+
+
 class Run:
     """One target for SECONDS, from its seeds, its findings and what CORPUS holds; inputs that add coverage stay there."""
 
