@@ -72,7 +72,8 @@ class Record:
             raise
 
     def failures(self):
-        return [row for row in self.lines() if not row[-1].startswith(("passed", "no report", "as it must be"))]
+        """A line is `void` where its table explains that the test itself was at fault."""
+        return [row for row in self.lines() if not row[-1].startswith(("passed", "no report", "as it must be", "void"))]
 
     def require_no_failure(self):
         """Another run must not make a failure of the same code forgotten."""

@@ -3,6 +3,7 @@
 After cut() every write and sync answers EIO; what was not synced is gone when it is mounted again, as after a real power cut.
 (The image itself lives in the host's page cache, which does not lose anything: it plays the platters. The file system's own
 page cache plays the disk's volatile one, so members must go through it: writes past it would be on the platters without a sync.)"""
+import ctypes
 import fcntl
 import os
 import pathlib
@@ -13,6 +14,7 @@ import time
 from processes import ROOT, Bank, ProcessCluster
 
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # linux/fs/ext4/ext4.h; the journal's tail is not written either
+CLONE_NEWNS = 0x20000  # linux/sched.h
 VOLATILE_CACHE = """
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -41,8 +43,17 @@ def run(*command):
                           timeout=120)
 
 
+def keep_mounts_private():
+    """From now on only this process and its children see what it mounts. A copy of a mount in somebody else's namespace, as each
+    container that starts has for a while, would keep the file system that was shut down, and mounting it again would lead to that."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS):
+        raise OSError(ctypes.get_errno(), "no mount namespace could be made")
+    run("mount", "--make-rslave", "/")
+
+
 class PowerDisk:
     def __init__(self, folder, megabytes=2048):
+        keep_mounts_private()
         self.image, self.mount_point = pathlib.Path(folder, "disk.img"), pathlib.Path(folder, "disk")
         self.mount_point.mkdir()
         with open(self.image, "wb") as image:
