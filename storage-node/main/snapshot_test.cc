@@ -298,11 +298,11 @@ TEST(SnapshotTest, AMemberThatWasAwayTooLongCatchesUpWhileWritesGoOn) {
   const double p99 = load.TakeP99();
   load.Stop();
   EXPECT_NE(cluster.LogOf(away).find("snapshot installed"), std::string::npos);
+  const double snapshot_bytes = Metric(cluster, away, "borealis_storage_snapshot_received_bytes");
   printf(
       "caught up in %.1f s by %.0f MB of snapshot at %.0f commits/s (peak %.0f/s); p99 of a "
       "batch of %lu %.1f ms, longest %.0f ms; logs take",
-      took, Metric(cluster, away, "borealis_storage_snapshot_received_bytes") / 1e6, rate, peak,
-      static_cast<unsigned long>(kBatch), p99, gap * 1e3);
+      took, snapshot_bytes / 1e6, rate, peak, static_cast<unsigned long>(kBatch), p99, gap * 1e3);
   for (int member = 1; member <= cluster.members(); ++member) {
     const double bytes = Metric(cluster, member, "borealis_storage_log_disk_bytes");
     printf(" %.0f", bytes / 1e6);
@@ -312,6 +312,7 @@ TEST(SnapshotTest, AMemberThatWasAwayTooLongCatchesUpWhileWritesGoOn) {
   RecordProperty("seconds", std::to_string(took));
   RecordProperty("rate", std::to_string(rate));
   RecordProperty("peak", std::to_string(peak));
+  RecordProperty("snapshot_bytes", std::to_string(snapshot_bytes));
   EXPECT_LT(took, 120);
   CheckTheRestored(cluster, load, away, witness, first);
 }

@@ -180,6 +180,8 @@ void TestCluster::Start(int member) {
     args.push_back(std::to_string(peer) + "=" + address(peer) + "@z" + std::to_string(peer % 3));
   }
   if (member > founders_) args.push_back("--join");
+  // A test's clients make no promises, and would be fenced for that after a minute.
+  args.push_back("--promise-silence-max=24h");
   if (tls_files_ != nullptr) {
     args.push_back("--tls-dir=" + tls_files_->root() + "/member-" + std::to_string(member));
     args.push_back("--tls-reload-interval=50ms");
