@@ -35,9 +35,9 @@ def linked_by(module):
 
 
 def tested_commit(code):
-    """The last commit that touched what runs (unit tests, fuzz targets and plans for planted bugs don't); with `+` when files differ from it."""
+    """The last commit that touched what runs (tests, fuzz targets and plans for planted bugs don't); with `+` when files differ from it."""
     code = (*code, ":(exclude,glob)**/*_test.cc", ":(exclude,glob)**/*_fuzz.cc", ":(exclude)tests/sim/mutants/",
-            ":(exclude,glob)storage-node/main/test_*")
+            ":(exclude,glob)tests/sim/test_*", ":(exclude,glob)storage-node/main/test_*")
     changed = subprocess.run(["git", "-C", ROOT, "status", "--porcelain", "--", *code], check=True, capture_output=True,
                              text=True).stdout
     commit = subprocess.run(["git", "-C", ROOT, "rev-list", "-1", "--abbrev-commit", "HEAD", "--", *code], check=True,
