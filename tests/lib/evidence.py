@@ -71,9 +71,12 @@ class Record:
             self.add(what, *["-"] * cells, f"FAILED: {str(error)[:200]}")
             raise
 
+    def valid_lines(self):
+        """All but those marked `void`, where the table explains that the test itself was at fault."""
+        return [row for row in self.lines() if not row[-1].startswith("void")]
+
     def failures(self):
-        """A line is `void` where its table explains that the test itself was at fault."""
-        return [row for row in self.lines() if not row[-1].startswith(("passed", "no report", "as it must be", "void"))]
+        return [row for row in self.valid_lines() if not row[-1].startswith(("passed", "no report", "as it must be"))]
 
     def require_no_failure(self):
         """Another run must not make a failure of the same code forgotten."""
