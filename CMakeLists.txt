@@ -6,6 +6,7 @@ project(borealis VERSION 0.1.0 LANGUAGES C CXX)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(BorealisOptions)
 include(BorealisDependencies)
+include(BorealisBuildSpeed)
 include(BorealisModule)
 
 enable_testing()
@@ -15,5 +16,10 @@ foreach(area proto common storage-node writer-node operator chaos bench tests/si
     add_subdirectory(${area})
   endif()
 endforeach()
+
+# The programs that go into the images.
+add_custom_target(programs)
+add_dependencies(programs borealis-storage borealis-writer borealis-ctl borealis-operator
+                 borealis-chaos)
 
 borealis_write_module_list()

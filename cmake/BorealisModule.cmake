@@ -4,6 +4,8 @@
 #   [PRIVATE_EXTERNAL ...]  the same, hidden from the module's users
 #   [TEST_DEPS module...]   what only its unit tests use
 #   [TEST_SECONDS n]        the maximum for its unit tests (default 60)
+#   [NO_UNITY file...]      sources that are compiled alone, not in a unity batch
+#   [OPTIMIZE_TESTS]        for unit tests that compute for long; others are compiled at -O0
 #   [PROTO file...])        .proto files whose messages are compiled into it, included as
 #                           "<name>/<file>.pb.h"; services are bound by common/rpc, which alone knows gRPC
 #
@@ -14,7 +16,8 @@
 define_property(GLOBAL PROPERTY BOREALIS_MODULES BRIEF_DOCS "name;directory;deps of each module")
 
 function(borealis_module name)
-  cmake_parse_arguments(M "" "TEST_SECONDS" "DEPS;EXTERNAL;PRIVATE_EXTERNAL;TEST_DEPS;PROTO" ${ARGN})
+  cmake_parse_arguments(M "OPTIMIZE_TESTS" "TEST_SECONDS"
+                        "DEPS;EXTERNAL;PRIVATE_EXTERNAL;TEST_DEPS;PROTO;NO_UNITY" ${ARGN})
   if(M_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "borealis_module(${name}): unknown arguments ${M_UNPARSED_ARGUMENTS}")
   endif()
@@ -25,6 +28,12 @@ function(borealis_module name)
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
   set(benches ${all_sources})
   list(FILTER benches INCLUDE REGEX "_bench\\.cc$")
+
+  list(TRANSFORM M_NO_UNITY PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+  set(batched_sources ${sources})
+  set(batched_tests ${tests})
+  list(REMOVE_ITEM batched_sources ${M_NO_UNITY})
+  list(REMOVE_ITEM batched_tests ${M_NO_UNITY})
 
   foreach(proto ${M_PROTO})
     get_filename_component(stem ${proto} NAME_WE)
@@ -52,6 +61,7 @@ function(borealis_module name)
       set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS "-w")
     endif()
     target_link_libraries(borealis_${name} PUBLIC ${deps} ${external} PRIVATE ${private_external})
+    borealis_unity(borealis_${name} ${batched_sources})
 
     set(empty_main ${CMAKE_BINARY_DIR}/link_test_main.cc)
     if(NOT EXISTS ${empty_main})
@@ -75,6 +85,10 @@ function(borealis_module name)
     target_link_libraries(${name}_test PRIVATE borealis_${name} ${test_deps} ${private_external}
                           GTest::gtest GTest::gmock GTest::gtest_main)
     set_target_properties(${name}_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+    borealis_unity(${name}_test ${batched_tests})
+    if(NOT M_OPTIMIZE_TESTS)
+      borealis_compile_as_test(${name}_test)
+    endif()
     if(NOT M_TEST_SECONDS)
       set(M_TEST_SECONDS 60)
     endif()
@@ -106,6 +120,7 @@ function(borealis_program target)
   add_executable(${target} ${P_SOURCES})
   target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(${target} PRIVATE ${deps} ${external})
+  borealis_unity(${target} ${P_SOURCES})
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 endfunction()
 
@@ -135,6 +150,7 @@ function(borealis_fuzzer name)
     add_dependencies(fuzzers ${name})
   else()
     target_link_libraries(${name} PRIVATE GTest::gtest GTest::gtest_main)
+    borealis_compile_as_test(${name})
     set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
     add_test(NAME unit/${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
     set_tests_properties(unit/${name} PROPERTIES TIMEOUT 60 LABELS quick)

@@ -49,16 +49,21 @@ endif()
 # A planted bug turns a checker's test into a test of the checker (docs/design/planted-bugs.md).
 # Empty in every build that is shipped.
 set(BOREALIS_PLANT "" CACHE STRING "name of the planted bug, or empty")
-if(BOREALIS_PLANT)
-  string(TOUPPER ${BOREALIS_PLANT} plant_upper)
-  add_compile_definitions(BOREALIS_PLANT_${plant_upper}=1)
-endif()
 
 # The simulator's planted bugs (common/base/mutant.h), one of which is chosen when it starts.
 option(BOREALIS_MUTANTS "Build with the simulator's planted bugs: never shipped" OFF)
-if(BOREALIS_MUTANTS)
-  add_compile_definitions(BOREALIS_MUTANTS=1)
-endif()
+
+# Defines the macros of the planted bugs in the current directory. Only the storage node and the
+# simulator read them; all other objects are the same in every preset and come from the cache.
+function(borealis_define_planted_bugs)
+  if(BOREALIS_PLANT)
+    string(TOUPPER ${BOREALIS_PLANT} plant_upper)
+    add_compile_definitions(BOREALIS_PLANT_${plant_upper}=1)
+  endif()
+  if(BOREALIS_MUTANTS)
+    add_compile_definitions(BOREALIS_MUTANTS=1)
+  endif()
+endfunction()
 
 # The simulator for long runs is optimised as a whole, by a profile of a few seeds (scripts/build).
 set(BOREALIS_PROFILE "" CACHE STRING "generate, use or empty")
@@ -73,7 +78,7 @@ find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT BOREALIS_PROFILE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # base_dir and no hashed directory: clones at different paths share the cache.
   set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-               CCACHE_SLOPPINESS=time_macros ${CCACHE_PROGRAM})
+               CCACHE_SLOPPINESS=time_macros,pch_defines ${CCACHE_PROGRAM})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
 endif()

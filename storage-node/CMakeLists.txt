@@ -1,3 +1,5 @@
+borealis_define_planted_bugs()
+
 # Each folder with a CMakeLists.txt of its own is a module; it declares what it may link.
 file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
 foreach(module ${modules})
