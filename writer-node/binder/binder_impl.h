@@ -137,7 +137,6 @@ class Binder {
 
   Statement* statement() { return out_.get(); }
 
- private:
   // bind_names.cc
   FoundColumn FindUnqualified(const std::string& name, Scope* scope, int location);
   ExprPtr ReadColumn(const ScopeColumn& column, int location);

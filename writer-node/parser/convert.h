@@ -52,8 +52,10 @@ inline std::string Text(const char* text) {
 class Converter {
  public:
   StatementPtr Convert(const ::Node* node);
+  // Each returns null for a statement of another family.
+  StatementPtr ConvertDml(const ::Node* node);
+  StatementPtr ConvertDdl(const ::Node* node);
 
- private:
   // One level of recursion, of a weight; throws 54001 beyond kMaxDepth. A nested query weighs more,
   // because later walks spend more stack on it.
   class Enter {
@@ -129,6 +131,7 @@ class Converter {
   StatementPtr ConvertAlterRole(const ::AlterRoleStmt* node);
   StatementPtr ConvertDropRole(const ::DropRoleStmt* node);
 
+ private:
   int depth_ = 0;
 };
 

@@ -419,4 +419,28 @@ StatementPtr Converter::ConvertTruncate(const ::TruncateStmt* node) {
   return out;
 }
 
+StatementPtr Converter::ConvertDdl(const ::Node* node) {
+  switch (Tag(node)) {
+    case T_CreateStmt:
+      return ConvertCreateTable(As<::CreateStmt>(node));
+    case T_DropStmt:
+      if (UnsupportedStatementName(node) != "DROP") Unsupported(UnsupportedStatementName(node));
+      return ConvertDrop(As<::DropStmt>(node));
+    case T_AlterTableStmt:
+      return ConvertAlterTable(As<::AlterTableStmt>(node));
+    case T_RenameStmt:
+      return ConvertRename(As<::RenameStmt>(node));
+    case T_IndexStmt:
+      return ConvertIndex(As<::IndexStmt>(node));
+    case T_CreateSeqStmt:
+      return ConvertCreateSequence(As<::CreateSeqStmt>(node));
+    case T_AlterSeqStmt:
+      return ConvertAlterSequence(As<::AlterSeqStmt>(node));
+    case T_TruncateStmt:
+      return ConvertTruncate(As<::TruncateStmt>(node));
+    default:
+      return nullptr;
+  }
+}
+
 }  // namespace borealis::parser

@@ -231,22 +231,6 @@ StatementPtr Converter::ConvertFetch(const ::FetchStmt* node) {
   return out;
 }
 
-StatementPtr Converter::ConvertCopy(const ::CopyStmt* node) {
-  if (node->is_program) Unsupported("COPY with a program");
-  if (node->filename != nullptr) Unsupported("COPY with a file on the server");
-  auto out = std::make_unique<CopyStmt>();
-  if (node->relation != nullptr) out->table = ConvertRelation(node->relation);
-  if (node->query != nullptr) {
-    if (Tag(node->query) != T_SelectStmt) Unsupported("COPY of a data-modifying statement");
-    out->query = Convert(node->query);
-  }
-  out->columns = ConvertStrings(node->attlist);
-  out->from = node->is_from;
-  out->where = OptionalExpression(node->whereClause);
-  out->options = ConvertOptions(node->options);
-  return out;
-}
-
 StatementPtr Converter::ConvertVacuum(const ::VacuumStmt* node) {
   auto out = std::make_unique<VacuumStmt>();
   out->vacuum = node->is_vacuumcmd;
@@ -254,32 +238,6 @@ StatementPtr Converter::ConvertVacuum(const ::VacuumStmt* node) {
   ForEach<::VacuumRelation>(node->rels, [&](const ::VacuumRelation* rel) {
     out->tables.push_back(ConvertRelation(rel->relation));
   });
-  return out;
-}
-
-StatementPtr Converter::ConvertExplain(const ::ExplainStmt* node) {
-  auto out = std::make_unique<ExplainStmt>();
-  ForEach<::DefElem>(node->options, [&](const ::DefElem* option) {
-    const std::string name = Text(option->defname);
-    if (name == "analyze") {
-      out->analyze = BooleanOption(option);
-    } else if (name == "verbose") {
-      out->verbose = BooleanOption(option);
-    } else if (name == "costs") {
-      out->costs = BooleanOption(option);
-    } else if (name == "format") {
-      const std::string format = Lower(ValueText(option->arg).value_or(""));
-      if (format != "text") Unsupported("EXPLAIN (FORMAT " + format + ")", option->location);
-    } else if (name == "timing" || name == "summary" || name == "buffers" || name == "settings" ||
-               name == "wal") {
-      if (BooleanOption(option) && name != "timing" && name != "summary") {
-        Unsupported("EXPLAIN (" + name + ")", option->location);
-      }
-    } else {
-      Fail("42601", "unrecognized EXPLAIN option \"" + name + "\"", option->location);
-    }
-  });
-  out->statement = Convert(node->query);
   return out;
 }
 
@@ -310,39 +268,6 @@ StatementPtr Converter::ConvertDropRole(const ::DropRoleStmt* node) {
                       [&](const ::RoleSpec* role) { out->names.push_back(RoleName(role)); });
   out->if_exists = node->missing_ok;
   return out;
-}
-
-StatementPtr Converter::Convert(const ::Node* node) {
-  Enter enter(this);
-  switch (Tag(node)) {
-    case T_SelectStmt:
-      return ConvertSelect(As<::SelectStmt>(node));
-    case T_InsertStmt:
-      return ConvertInsert(As<::InsertStmt>(node));
-    case T_UpdateStmt:
-      return ConvertUpdate(As<::UpdateStmt>(node));
-    case T_DeleteStmt:
-      return ConvertDelete(As<::DeleteStmt>(node));
-    case T_CreateStmt:
-      return ConvertCreateTable(As<::CreateStmt>(node));
-    case T_DropStmt:
-      if (UnsupportedStatementName(node) != "DROP") Unsupported(UnsupportedStatementName(node));
-      return ConvertDrop(As<::DropStmt>(node));
-    case T_AlterTableStmt:
-      return ConvertAlterTable(As<::AlterTableStmt>(node));
-    case T_RenameStmt:
-      return ConvertRename(As<::RenameStmt>(node));
-    case T_IndexStmt:
-      return ConvertIndex(As<::IndexStmt>(node));
-    case T_CreateSeqStmt:
-      return ConvertCreateSequence(As<::CreateSeqStmt>(node));
-    case T_AlterSeqStmt:
-      return ConvertAlterSequence(As<::AlterSeqStmt>(node));
-    case T_TruncateStmt:
-      return ConvertTruncate(As<::TruncateStmt>(node));
-    default:
-      return ConvertUtility(node);
-  }
 }
 
 StatementPtr Converter::ConvertUtility(const ::Node* node) {
@@ -401,8 +326,6 @@ StatementPtr Converter::ConvertUtility(const ::Node* node) {
       out->what = DiscardKind::kListeners;
       return out;
     }
-    case T_CopyStmt:
-      return ConvertCopy(As<::CopyStmt>(node));
     case T_VacuumStmt:
       return ConvertVacuum(As<::VacuumStmt>(node));
     case T_CheckPointStmt:

@@ -23,146 +23,11 @@
 #include <string>
 #include <vector>
 
-#include "common/base/ids.h"
-#include "common/sql/expr.h"
-#include "common/sql/functions.h"
-#include "common/sql/types.h"
-#include "writer-node/catalog/descriptors.h"
-#include "writer-node/catalog/snapshot.h"
-#include "writer-node/parser/ast.h"
+#include "writer-node/planner/plan_dml.h"
+#include "writer-node/planner/plan_node.h"
+#include "writer-node/planner/plan_scan.h"
 
 namespace borealis::planner {
-
-struct PlanNode;
-using PlanPtr = std::unique_ptr<PlanNode>;
-using sql::ExprPtr;
-
-enum class NodeKind : uint8_t {
-  kResult,
-  kValues,
-  kTableScan,
-  kIndexScan,
-  kPointGet,
-  kVirtualScan,
-  kFunctionScan,
-  kFilter,
-  kProject,
-  kNestedLoop,
-  kLookupJoin,
-  kHashJoin,
-  kAggregate,
-  kDistinct,
-  kSort,
-  kLimit,
-  kSetOp,
-  kMaterialize,
-  kLockRows,
-  kInsert,
-  kUpdate,
-  kDelete,
-};
-
-// Where an output column comes from, for RowDescription; zeros: computed.
-struct ColumnOrigin {
-  uint32_t table_oid = 0;
-  int16_t attnum = 0;
-};
-
-struct OutputColumn {
-  std::string name;
-  sql::Type type;
-  ColumnOrigin origin = {};  // only of a plan's columns
-};
-
-struct PlanNode {
-  explicit PlanNode(NodeKind k) : kind(k) {}
-  virtual ~PlanNode() = default;
-  const NodeKind kind;
-  std::vector<OutputColumn> columns;  // of the rows it yields
-  double rows = 1;                    // expected
-  double cost = 0;                    // to the last row, in rows touched
-};
-
-// internal parameter `number` := value of `expr` over the outer row
-struct ParamBinding {
-  int number = 0;
-  ExprPtr expr;
-};
-
-// -------------------------------------------------------------------------------------- leaves
-
-// One row, computed from parameters alone. Nothing at all when `filter` is not true.
-struct Result final : PlanNode {
-  Result() : PlanNode(NodeKind::kResult) {}
-  std::vector<ExprPtr> exprs;
-  ExprPtr filter;  // may be null
-};
-
-struct Values final : PlanNode {
-  Values() : PlanNode(NodeKind::kValues) {}
-  std::vector<std::vector<ExprPtr>> rows_exprs;
-};
-
-// What every access to a stored table has.
-struct TableAccess {
-  catalog::TablePtr table;
-  std::string alias;         // for EXPLAIN
-  std::vector<bool> needed;  // by column position; false: may be left NULL
-  ExprPtr filter;            // over the table's row; may be null
-  // SELECT ... FOR UPDATE and the target of UPDATE and DELETE: the rows that pass are locked (their
-  // accesses recorded) by the node above that changes or locks them; nothing for the scan to do.
-};
-
-// All rows of the table in the primary key's order.
-struct TableScan final : PlanNode, TableAccess {
-  TableScan() : PlanNode(NodeKind::kTableScan) {}
-  bool backward = false;
-};
-
-// Rows whose whole key of a unique index is given. A key with a NULL finds nothing. Duplicates
-// among the keys yield their row once. Order of the output: that of the keys when `keys.size() ==
-// 1` and there is no array; else unspecified.
-struct PointGet final : PlanNode, TableAccess {
-  PointGet() : PlanNode(NodeKind::kPointGet) {}
-  IndexId index;
-  // Each: one expression over parameters for each column of the index, of the column's type.
-  std::vector<std::vector<ExprPtr>> keys;
-  // key column position, when >= 0, is an array whose elements are the values (id = ANY($1)); then
-  // there is exactly one element in `keys`, holding the array expression there.
-  int array_column = -1;
-};
-
-// A bound of the first index column behind the equality prefix.
-struct RangeBound {
-  ExprPtr value;  // over parameters, of the column's type; NULL: the range is empty
-  bool inclusive = true;
-};
-
-// Rows in the index's order. `equal` fixes the first columns; `lower` and `upper` bound the next
-// one (in terms of the column's values, whatever its direction in the index). NULLs never satisfy a
-// bound.
-struct IndexScan final : PlanNode, TableAccess {
-  IndexScan() : PlanNode(NodeKind::kIndexScan) {}
-  IndexId index;
-  std::vector<ExprPtr> equal;
-  // The column at this position of `equal`, which is null there, has one of the values in `any`,
-  // whatever their order and number: expressions over parameters, of the column's type, or a single
-  // one for an array of them. -1: there is none.
-  int any_position = -1;
-  std::vector<ExprPtr> any;
-  bool any_is_array = false;
-  std::optional<RangeBound> lower;
-  std::optional<RangeBound> upper;
-  bool backward = false;
-  // Only columns of the index and of the primary key are needed, of types whose values stand in a
-  // key as they are: the rows need not be read.
-  bool index_only = false;
-};
-
-// A table of pg_catalog or information_schema.
-struct VirtualScan final : PlanNode, TableAccess {
-  VirtualScan() : PlanNode(NodeKind::kVirtualScan) {}
-};
 
 // A set-returning function in FROM. Yields the function's columns, then the ordinal (int8) if asked
 // for.
@@ -174,13 +39,6 @@ struct FunctionScan final : PlanNode {
   ExprPtr scalar;             // instead of a function: one row of this value
   bool ordinality = false;
   std::string alias;
-};
-
-// ---------------------------------------------------------------------------------- one child
-
-struct UnaryNode : PlanNode {
-  using PlanNode::PlanNode;
-  PlanPtr child;
 };
 
 // The child's rows for which it is true.
@@ -264,8 +122,6 @@ struct LockRows final : UnaryNode {
   std::vector<LockTarget> targets;
 };
 
-// --------------------------------------------------------------------------------------- joins
-
 enum class JoinKind : uint8_t { kInner, kLeft, kRight, kFull, kSemi, kAnti };
 
 // Semi and anti joins yield the left row; the others left and right (NULLs for the absent side).
@@ -312,61 +168,6 @@ struct SetOp final : PlanNode {
   bool all = false;
   PlanPtr left;
   PlanPtr right;
-};
-
-// ------------------------------------------------------------------------- changes of tables
-
-struct CheckConstraint {
-  std::string name;
-  ExprPtr condition;  // over the table's row; false (not NULL) is 23514
-};
-
-// What INSERT, UPDATE and DELETE have in common. Yields `returning` for each changed row, computed
-// over the table's row (new for INSERT and UPDATE, old for DELETE) followed by the child's row. The
-// child is read to its end before the first change: a statement never meets its own changes.
-struct DmlNode : UnaryNode {
-  using UnaryNode::UnaryNode;
-  catalog::TablePtr table;
-  std::string alias;
-  std::vector<CheckConstraint> checks;
-  std::vector<ExprPtr> returning;  // empty: none (columns is empty then)
-  // Foreign keys to look at: this table's own constraints whose columns change (positions in
-  // table->constraints, and the table they point at), and those of others that point at columns
-  // that change.
-  struct OutboundKey {
-    size_t constraint = 0;
-    catalog::TablePtr parent;
-  };
-  std::vector<OutboundKey> outbound;
-  std::vector<catalog::InboundForeignKey> inbound;
-};
-
-enum class ConflictAction : uint8_t { kError, kNothing, kUpdate };
-struct Insert final : DmlNode {
-  Insert() : DmlNode(NodeKind::kInsert) {}
-  // For each column of the table, in order, its value over the child's row (defaults included; the
-  // executor fills a hidden row id, whose expression is null).
-  std::vector<ExprPtr> values;
-  ConflictAction on_conflict = ConflictAction::kError;
-  // The unique index that decides (kUpdate always has one; kNothing without: any unique index).
-  std::optional<IndexId> conflict_index;
-  // kUpdate: column position := expression over (existing row, the row proposed for insertion).
-  std::vector<std::pair<int, ExprPtr>> conflict_set;
-  ExprPtr conflict_where;  // over the same; may be null
-};
-
-// The child yields the old row (all columns of the table), followed by columns of FROM.
-struct Update final : DmlNode {
-  Update() : DmlNode(NodeKind::kUpdate) {}
-  std::vector<std::pair<int, ExprPtr>> set;  // column position := expression over the child's row
-  // The indexes whose columns `set` changes; others need no new entry.
-  std::vector<IndexId> changed_indexes;
-  bool changes_primary_key = false;
-};
-
-// The child yields the old row, followed by columns of USING.
-struct Delete final : DmlNode {
-  Delete() : DmlNode(NodeKind::kDelete) {}
 };
 
 // ----------------------------------------------------------------------------------- the plan

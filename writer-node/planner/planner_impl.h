@@ -87,7 +87,6 @@ class Planner {
   Planner(binder::Statement* statement, const PlannerOptions& options);
   std::shared_ptr<Plan> Run();
 
- private:
   // lower.cc
   ExprPtr Lower(const sql::Expr& expr, const std::vector<int>& ids);
   std::vector<ExprPtr> LowerAll(const std::vector<ExprPtr>& exprs, const std::vector<int>& ids);

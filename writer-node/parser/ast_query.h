@@ -1,0 +1,127 @@
+// Declares the syntax tree of SELECT and VALUES.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "writer-node/parser/ast_expr.h"
+
+namespace borealis::parser {
+
+struct Alias {
+  std::string name;                  // "" when absent
+  std::vector<std::string> columns;  // t(a, b)
+};
+
+struct ColumnDefinitionItem {  // f(...) AS t(a int, b text)
+  std::string name;
+  TypeName type;
+};
+
+enum class FromKind : uint8_t { kTable, kSubquery, kFunction, kJoin };
+enum class JoinType : uint8_t { kInner, kLeft, kRight, kFull };  // CROSS JOIN: kInner without ON
+
+struct FromItem {
+  FromItem(FromKind k, int loc) : kind(k), location(loc) {}
+  virtual ~FromItem() = default;
+  const FromKind kind;
+  int location;
+  Alias alias;
+};
+
+struct FromTable final : FromItem {
+  explicit FromTable(int loc) : FromItem(FromKind::kTable, loc) {}
+  RelationName table;
+};
+
+struct FromSubquery final : FromItem {
+  explicit FromSubquery(int loc) : FromItem(FromKind::kSubquery, loc) {}
+  SelectPtr select;
+  bool lateral = false;
+};
+
+struct FromFunction final : FromItem {
+  explicit FromFunction(int loc) : FromItem(FromKind::kFunction, loc) {}
+  ExprPtr function;  // a FunctionCall, or another expression for CURRENT_DATE and its like
+  bool lateral = false;
+  bool ordinality = false;
+  std::vector<ColumnDefinitionItem> column_definitions;
+};
+
+struct FromJoin final : FromItem {
+  explicit FromJoin(int loc) : FromItem(FromKind::kJoin, loc) {}
+  JoinType type = JoinType::kInner;
+  bool natural = false;
+  FromPtr left;
+  FromPtr right;
+  std::vector<std::string> using_columns;
+  ExprPtr on;  // may be null
+};
+
+// A target of SELECT or RETURNING, or (name = expr) of UPDATE.
+struct Target {
+  std::string name;  // AS name, or the column that UPDATE sets; "" when absent
+  ExprPtr expr;      // a ColumnRef with star for * and t.*
+  int location = -1;
+};
+
+struct CommonTable {
+  std::string name;
+  std::vector<std::string> columns;
+  StatementPtr statement;  // a SelectStmt; a data-changing WITH is refused by the parser
+  int location = -1;
+};
+
+enum class SetOp : uint8_t { kNone, kUnion, kIntersect, kExcept };
+enum class LockStrength : uint8_t { kKeyShare, kShare, kNoKeyUpdate, kUpdate };
+enum class LockWait : uint8_t { kBlock, kSkip, kError };
+struct LockingClause {
+  LockStrength strength = LockStrength::kUpdate;
+  LockWait wait = LockWait::kBlock;
+  std::vector<RelationName> tables;  // OF t, ...; empty: all
+};
+
+// SELECT, VALUES, TABLE t, or a set operation over two of them.
+struct SelectStmt final : Statement {
+  SelectStmt() : Statement(StatementKind::kSelect) {}
+  std::vector<CommonTable> with;
+
+  // A plain SELECT (op == kNone and values empty).
+  bool distinct = false;
+  std::vector<ExprPtr> distinct_on;  // DISTINCT ON (...); implies distinct
+  std::vector<Target> targets;
+  std::vector<FromPtr> from;
+  ExprPtr where;
+  bool group_distinct = false;
+  std::vector<ExprPtr> group_by;
+  ExprPtr having;
+  std::vector<LockingClause> locking;
+
+  // VALUES (op == kNone): rows of equal length.
+  std::vector<std::vector<ExprPtr>> values;
+
+  // A set operation.
+  SetOp op = SetOp::kNone;
+  bool all = false;
+  SelectPtr left;
+  SelectPtr right;
+
+  // Any of them.
+  std::vector<SortItem> order_by;
+  ExprPtr limit;  // null: none; LIMIT ALL is a NULL constant
+  ExprPtr offset;
+  bool with_ties = false;
+  int location = -1;
+};
+
+struct ExplainStmt final : Statement {
+  ExplainStmt() : Statement(StatementKind::kExplain) {}
+  bool analyze = false;
+  bool verbose = false;
+  bool costs = true;
+  std::shared_ptr<Statement> statement;
+};
+
+}  // namespace borealis::parser

@@ -1,0 +1,74 @@
+// Declares the plan nodes that read tables.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "writer-node/planner/plan_node.h"
+
+namespace borealis::planner {
+
+// What every access to a stored table has.
+struct TableAccess {
+  catalog::TablePtr table;
+  std::string alias;         // for EXPLAIN
+  std::vector<bool> needed;  // by column position; false: may be left NULL
+  ExprPtr filter;            // over the table's row; may be null
+  // SELECT ... FOR UPDATE and the target of UPDATE and DELETE: the rows that pass are locked (their
+  // accesses recorded) by the node above that changes or locks them; nothing for the scan to do.
+};
+
+// All rows of the table in the primary key's order.
+struct TableScan final : PlanNode, TableAccess {
+  TableScan() : PlanNode(NodeKind::kTableScan) {}
+  bool backward = false;
+};
+
+// Rows whose whole key of a unique index is given. A key with a NULL finds nothing. Duplicates
+// among the keys yield their row once. Order of the output: that of the keys when `keys.size() ==
+// 1` and there is no array; else unspecified.
+struct PointGet final : PlanNode, TableAccess {
+  PointGet() : PlanNode(NodeKind::kPointGet) {}
+  IndexId index;
+  // Each: one expression over parameters for each column of the index, of the column's type.
+  std::vector<std::vector<ExprPtr>> keys;
+  // key column position, when >= 0, is an array whose elements are the values (id = ANY($1)); then
+  // there is exactly one element in `keys`, holding the array expression there.
+  int array_column = -1;
+};
+
+// A bound of the first index column behind the equality prefix.
+struct RangeBound {
+  ExprPtr value;  // over parameters, of the column's type; NULL: the range is empty
+  bool inclusive = true;
+};
+
+// Rows in the index's order. `equal` fixes the first columns; `lower` and `upper` bound the next
+// one (in terms of the column's values, whatever its direction in the index). NULLs never satisfy a
+// bound.
+struct IndexScan final : PlanNode, TableAccess {
+  IndexScan() : PlanNode(NodeKind::kIndexScan) {}
+  IndexId index;
+  std::vector<ExprPtr> equal;
+  // The column at this position of `equal`, which is null there, has one of the values in `any`,
+  // whatever their order and number: expressions over parameters, of the column's type, or a single
+  // one for an array of them. -1: there is none.
+  int any_position = -1;
+  std::vector<ExprPtr> any;
+  bool any_is_array = false;
+  std::optional<RangeBound> lower;
+  std::optional<RangeBound> upper;
+  bool backward = false;
+  // Only columns of the index and of the primary key are needed, of types whose values stand in a
+  // key as they are: the rows need not be read.
+  bool index_only = false;
+};
+
+// A table of pg_catalog or information_schema.
+struct VirtualScan final : PlanNode, TableAccess {
+  VirtualScan() : PlanNode(NodeKind::kVirtualScan) {}
+};
+
+}  // namespace borealis::planner
