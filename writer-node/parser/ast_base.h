@@ -28,6 +28,8 @@ struct RelationName {
   std::string schema;   // "" when absent
   std::string name;
   int location = -1;
+  bool temporary = false;  // CREATE TEMPORARY ...
+  bool unlogged = false;   // CREATE UNLOGGED ...
 };
 
 // name = value of WITH (...), COPY options, sequence options.
