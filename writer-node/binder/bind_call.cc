@@ -8,12 +8,6 @@ namespace {
 
 namespace oid = sql::oid;
 
-std::vector<sql::TypeOid> TypesOf(const std::vector<ExprPtr>& args) {
-  std::vector<sql::TypeOid> out;
-  for (const ExprPtr& arg : args) out.push_back(arg->type.oid);
-  return out;
-}
-
 }  // namespace
 
 std::string Binder::FunctionName(const parser::FunctionCall& call) {

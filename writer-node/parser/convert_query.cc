@@ -219,7 +219,7 @@ StatementPtr Converter::ConvertExplain(const ::ExplainStmt* node) {
     } else if (name == "costs") {
       out->costs = BooleanOption(option);
     } else if (name == "format") {
-      const std::string format = Lower(ValueText(option->arg).value_or(""));
+      const std::string format = ValueText(option->arg).value_or("");
       if (format != "text") Unsupported("EXPLAIN (FORMAT " + format + ")", option->location);
     } else if (name == "timing" || name == "summary" || name == "buffers" || name == "settings" ||
                name == "wal") {
