@@ -118,6 +118,31 @@ std::vector<sql::Row> VirtualRows(const TableDescriptor& table, const VirtualCon
   return rows.Take();
 }
 
+int VirtualKeyRank(const TableDescriptor& table, size_t column) {
+  const uint32_t type = table.columns[column].type_oid;
+  return type == sql::oid::kOid || type == sql::oid::kName ? 1 : 0;
+}
+
+sql::SqlResult<const VirtualTableReader::Rows*> VirtualTableReader::All() {
+  if (!all_) all_ = VirtualRows(*FindVirtualTable(oid_), context_);
+  return &*all_;
+}
+
+sql::SqlResult<const VirtualTableReader::Rows*> VirtualTableReader::Lookup(size_t column,
+                                                                           const sql::Datum& key) {
+  const auto text = [](const sql::Datum& value) {
+    if (value.kind() == sql::DatumKind::kInt) return std::to_string(value.int_value());
+    return std::string(value.is_null() ? "" : value.string_value());
+  };
+  Index& index = indexes_[column];
+  if (!index.complete) {
+    SQL_ASSIGN_OR_RETURN(const Rows* all, All());
+    for (const sql::Row& row : *all) index.rows[text(row[column])].push_back(row);
+    index.complete = true;
+  }
+  return &index.rows[text(key)];
+}
+
 VirtualRowBuilder::VirtualRowBuilder(const TableDescriptor* table, const sql::Row* defaults,
                                      std::function<void()> give_way)
     : defaults_(defaults), give_way_(std::move(give_way)) {

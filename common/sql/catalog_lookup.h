@@ -1,0 +1,73 @@
+// Catalog look-ups for SQL functions and for the input and output of the reg* types.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/sql/error.h"
+
+namespace borealis::sql {
+
+// A kind of object. The value is the OID of the pg_catalog table that lists such objects.
+enum class ObjectClass : uint32_t {
+  kTablespace = 1213,
+  kType = 1247,
+  kFunction = 1255,
+  kRelation = 1259,
+  kRole = 1260,
+  kDatabase = 1262,
+  kDefault = 2604,
+  kConstraint = 2606,
+  kLanguage = 2612,
+  kSchema = 2615,
+  kOperatorClass = 2616,
+  kOperator = 2617,
+  kRule = 2618,
+  kExtension = 3079,
+  kCollation = 3456,
+};
+
+struct ObjectName {
+  std::string schema;  // empty for objects that belong to no schema
+  std::string name;
+  bool visible = true;  // the bare name finds this object on the search path
+};
+
+enum class DefinitionKind : uint8_t { kIndex, kConstraint, kView, kRule };
+
+// Reads the catalog of the running statement. SessionContext::Catalog() returns one. A result is
+// empty when the object does not exist.
+class CatalogLookup {
+ public:
+  virtual ~CatalogLookup() = default;
+
+  virtual std::optional<ObjectName> NameOf(ObjectClass kind, uint32_t oid) = 0;
+  // Resolves a name that is already split and folded, such as {"t"} or {"s", "t"}.
+  virtual std::optional<uint32_t> Find(ObjectClass kind, const std::vector<std::string>& name) = 0;
+
+  // Returns the text of pg_get_indexdef, pg_get_constraintdef, pg_get_viewdef or pg_get_ruledef.
+  // A `column` above 0 selects one column of an index.
+  virtual SqlResult<std::optional<std::string>> Definition(DefinitionKind kind, uint32_t oid,
+                                                           int column, bool pretty) = 0;
+  // Prints a pg_node_tree value whose columns belong to `relation`, as pg_get_expr does.
+  virtual SqlResult<std::optional<std::string>> Expression(std::string_view tree, uint32_t relation,
+                                                           bool pretty) = 0;
+
+  // Returns whether `role` (0 for PUBLIC) holds a privilege, given by its letter in an aclitem. A
+  // `column` above 0 also counts grants on that column, and -1 those on any column. For kRole the
+  // letters are 'U' (has the privileges of) and 'm' (is a member of).
+  virtual std::optional<bool> HasPrivilege(uint32_t role, ObjectClass kind, uint32_t oid,
+                                           int column, char privilege, bool grant_option) = 0;
+
+  // Returns the rows of a pg_catalog table whose `key_column` equals `key`, each reduced to the
+  // text of `columns`. Requires that the table and the columns exist.
+  using TextRow = std::vector<std::optional<std::string>>;
+  virtual SqlResult<std::vector<TextRow>> Select(std::string_view table,
+                                                 std::string_view key_column, uint32_t key,
+                                                 const std::vector<std::string_view>& columns) = 0;
+};
+
+}  // namespace borealis::sql

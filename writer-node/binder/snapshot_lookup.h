@@ -1,0 +1,42 @@
+// Answers the catalog look-ups of SQL functions from a catalog snapshot.
+#pragma once
+
+#include <functional>
+#include <utility>
+
+#include "common/sql/catalog_lookup.h"
+#include "writer-node/catalog/snapshot.h"
+
+namespace borealis::sql {
+class SessionContext;
+}  // namespace borealis::sql
+
+namespace borealis::binder {
+
+// Belongs to one session, which supplies the search path and the current user. It is part of the
+// binder because stored expressions are bound before they are printed.
+class SnapshotLookup final : public sql::CatalogLookup {
+ public:
+  // `snapshot` returns the catalog of the running statement.
+  SnapshotLookup(sql::SessionContext* session, std::function<catalog::SnapshotPtr()> snapshot)
+      : session_(session), snapshot_(std::move(snapshot)) {}
+
+  std::optional<sql::ObjectName> NameOf(sql::ObjectClass kind, uint32_t oid) override;
+  std::optional<uint32_t> Find(sql::ObjectClass kind,
+                               const std::vector<std::string>& name) override;
+  sql::SqlResult<std::optional<std::string>> Definition(sql::DefinitionKind kind, uint32_t oid,
+                                                        int column, bool pretty) override;
+  sql::SqlResult<std::optional<std::string>> Expression(std::string_view tree, uint32_t relation,
+                                                        bool pretty) override;
+  std::optional<bool> HasPrivilege(uint32_t role, sql::ObjectClass kind, uint32_t oid, int column,
+                                   char privilege, bool grant_option) override;
+  sql::SqlResult<std::vector<TextRow>> Select(
+      std::string_view table, std::string_view key_column, uint32_t key,
+      const std::vector<std::string_view>& columns) override;
+
+ private:
+  sql::SessionContext* const session_;
+  const std::function<catalog::SnapshotPtr()> snapshot_;
+};
+
+}  // namespace borealis::binder
