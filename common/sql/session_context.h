@@ -3,6 +3,7 @@
 // tests).
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,11 @@
 #include "common/sql/types.h"
 
 namespace borealis::sql {
+
+class CatalogLookup;
+struct DateTimeSettings;
+
+enum class NoticeLevel : uint8_t { kDebug, kInfo, kNotice, kWarning };
 
 struct AdvisoryLock {
   int64_t key = 0;
@@ -29,6 +35,11 @@ class SessionContext {
   virtual std::string CurrentUser() { return "postgres"; }
   virtual std::string SessionUser() { return CurrentUser(); }
   virtual std::string CurrentDatabase() { return "postgres"; }
+  // Returns the OID of the role whose privileges apply: CurrentUser()'s.
+  virtual uint32_t CurrentRoleOid() { return 10; }
+  // Returns whether the database's default case mapping and character classes are Unicode's;
+  // otherwise they are those of the C locale.
+  virtual bool UnicodeAware() { return false; }
   // search_path, existing schemas only; with_implicit adds pg_catalog in front.
   virtual std::vector<std::string> SearchPath(bool with_implicit) { return {"public"}; }
   virtual std::string WriterName() { return ""; }
@@ -36,10 +47,19 @@ class SessionContext {
   virtual std::string ServerVersion() { return "15.0"; }                      // server_version
   virtual std::string VersionText() { return "PostgreSQL 15.0 (Borealis)"; }  // version()
 
+  // Return "host:port" of the two ends of the client's connection; empty when there is none.
+  virtual std::string ClientAddress() { return ""; }
+  virtual std::string ServerAddress() { return ""; }
+  // Returns the text that the client sent last.
+  virtual std::string CurrentQuery() { return ""; }
+  // Sends a NoticeResponse, unless client_min_messages suppresses its level.
+  virtual void Notify(NoticeLevel level, const SqlError& notice) {}
+
   // ---- time (microseconds since 2000-01-01 UTC) and chance
   virtual int64_t TransactionTimestamp() { return 0; }
   virtual int64_t StatementTimestamp() { return TransactionTimestamp(); }
   virtual int64_t ClockTimestamp() { return TransactionTimestamp(); }
+  virtual int64_t ServerStartTimestamp() { return 0; }
   virtual uint64_t RandomBits() { return 0; }
   virtual void SetSeed(double seed) {}
   virtual SqlStatus Sleep(double seconds) { return FeatureNotSupported("pg_sleep here"); }
@@ -65,6 +85,13 @@ class SessionContext {
     return FeatureNotSupported("set_config here");
   }
 
+  // Returns TimeZone, DateStyle and IntervalStyle, valid until a setting changes. Null stands for
+  // the defaults: UTC, "ISO, MDY" and "postgres".
+  virtual const DateTimeSettings* DateTime() { return nullptr; }
+  // Returns whether bytea_output is "escape" rather than "hex".
+  virtual bool ByteaEscape() { return false; }
+  // Returns PostgreSQL's name of client_encoding.
+  virtual std::string ClientEncoding() { return "UTF8"; }
   // IntervalStyle: iso_8601, else postgres.
   virtual bool IsoIntervals() { return false; }
 
@@ -86,6 +113,7 @@ class SessionContext {
   }
 
   // ---- transactions
+  virtual bool TransactionReadOnly() { return false; }
   // The transaction's id; assigns one if asked to. None: no id and assign is false.
   virtual SqlResult<std::optional<int64_t>> CurrentXactId(bool assign) {
     return FeatureNotSupported("transaction ids here");
@@ -105,6 +133,9 @@ class SessionContext {
     return FeatureNotSupported("advisory locks here");
   }
   virtual SqlStatus UnlockAllAdvisory() { return FeatureNotSupported("advisory locks here"); }
+
+  // Returns the catalog of the running statement; null where there is none.
+  virtual CatalogLookup* Catalog() { return nullptr; }
 
   // ---- catalog look-ups by OID; none when there is no such object
   virtual std::optional<std::string> RoleName(uint32_t oid) { return std::nullopt; }

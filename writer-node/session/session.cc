@@ -34,6 +34,7 @@ void Session::Run() {
   if (Login()) Serve();
   portals_.clear();
   block_.Abandon();
+  block_.EndSession();
   locks_.UnlockAll(/*wait=*/false);
   if (slot_taken_) manager_->ReturnSlot();
   connection_.CloseAfterFlush(kLastWordsTimeout);
@@ -178,19 +179,26 @@ void Session::ReportError(const SqlStatus& status) {
   if (fatal) closed_ = true;
 }
 
-void Session::SendNotice(pgwire::Severity severity, std::string sqlstate, std::string message) {
+void Session::Notify(sql::NoticeLevel level, const sql::SqlError& notice) {
   const std::string& least = settings_.Text(SettingId::kClientMinMessages);
-  const bool warning = severity == pgwire::Severity::kWarning;
-  if (least == "error" || (least == "warning" && !warning)) return;
-  connection_.out().Notice(ToFields(severity, std::move(sqlstate), std::move(message)));
-}
-
-void Session::Warn(std::string sqlstate, std::string message) {
-  SendNotice(pgwire::Severity::kWarning, std::move(sqlstate), std::move(message));
-}
-
-void Session::Notice(std::string sqlstate, std::string message) {
-  SendNotice(pgwire::Severity::kNotice, std::move(sqlstate), std::move(message));
+  pgwire::Severity severity = pgwire::Severity::kInfo;  // always sent
+  switch (level) {
+    case sql::NoticeLevel::kDebug:
+      if (!least.starts_with("debug")) return;
+      severity = pgwire::Severity::kDebug;
+      break;
+    case sql::NoticeLevel::kInfo:
+      break;
+    case sql::NoticeLevel::kNotice:
+      if (least == "error" || least == "warning") return;
+      severity = pgwire::Severity::kNotice;
+      break;
+    case sql::NoticeLevel::kWarning:
+      if (least == "error") return;
+      severity = pgwire::Severity::kWarning;
+      break;
+  }
+  connection_.out().Notice(ToFields(SqlStatus(notice), severity));
 }
 
 void Session::SendFatal(std::string sqlstate, std::string message) {

@@ -23,6 +23,7 @@
 #include "writer-node/session/plan_cache.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/settings.h"
+#include "writer-node/session/statement_context.h"
 #include "writer-node/session/transaction.h"
 
 namespace borealis::session {
@@ -60,9 +61,10 @@ struct Portal {
   size_t savepoints = 0;
   bool pulling = false;  // an error now loses rows
   std::string tag;       // of a utility statement that has run
+  bool check_privileges = true;
 };
 
-class Session final : private sql::SessionContext {
+class Session final : private sql::SessionContext, private StatementContext {
  public:
   Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, int32_t pid,
           int32_t secret);
@@ -94,8 +96,6 @@ class Session final : private sql::SessionContext {
     bool empty = false;      // an empty query
   };
   using Work = std::function<SqlStatus(Outcome*)>;
-  // Where the rows of a portal go; the default is the client.
-  using RowSink = std::function<SqlStatus(const sql::Row&)>;
 
   // ---- login.cc: false when the session is over
   bool Login();
@@ -117,9 +117,7 @@ class Session final : private sql::SessionContext {
   void ReadyForQuery();
   void ReportSettings();
   void ReportError(const SqlStatus& status);
-  void Warn(std::string sqlstate, std::string message);
-  void Notice(std::string sqlstate, std::string message);
-  void SendNotice(pgwire::Severity severity, std::string sqlstate, std::string message);
+  void Notify(sql::NoticeLevel level, const sql::SqlError& notice) override;
   void SendFatal(std::string sqlstate, std::string message);
   void ProtocolError(const std::string& message);
   // The session ends before it reads on.
@@ -176,7 +174,8 @@ class Session final : private sql::SessionContext {
   SqlStatus StartPlanned(Portal* portal, bool auto_commit);
   SqlStatus CheckReadOnly(const planner::Plan& plan) const;
   executor::ExecContext MakeExecContext(const catalog::SnapshotPtr& snapshot,
-                                        const std::vector<sql::Datum>* params, bool auto_commit);
+                                        const std::vector<sql::Datum>* params,
+                                        bool auto_commit) override;
   SqlResult<bool> NextRow(Portal* portal, sql::Row* row);
   // Another statement is about to run: portals that are still streaming take the rest of their rows
   // now, as they must not see it.
@@ -190,7 +189,7 @@ class Session final : private sql::SessionContext {
   // The newest this writer has: good for a plan that is checked once the snapshot is there.
   catalog::SnapshotPtr LatestCatalog();
   // At the transaction's snapshot.
-  SqlResult<catalog::SnapshotPtr> ExactCatalog();
+  SqlResult<catalog::SnapshotPtr> ExactCatalog() override;
   // What the statement learns of the catalog as a whole joins a serializable transaction's reads.
   SqlStatus RecordCatalogRead();
   // For planning outside of any transaction: newer than everything acknowledged before.
@@ -199,7 +198,21 @@ class Session final : private sql::SessionContext {
   // `param_types`: as PlanWithTypes() takes them; null while they are to be inferred.
   SqlResult<planner::PlanRef> PlanForDescribe(QueryPtr* query,
                                               const std::vector<uint32_t>* param_types);
-  binder::BindOptions BindOptionsFor(const catalog::SnapshotPtr& catalog, std::string_view text);
+  binder::BindOptions BindOptionsFor(const catalog::SnapshotPtr& catalog,
+                                     std::string_view text) override;
+
+  // ---- nested.cc: StatementContext
+  sql::SessionContext& functions() override { return *this; }
+  const Services& services() override { return services_; }
+  const Settings& settings() override { return settings_; }
+  TransactionBlock& block() override { return block_; }
+  catalog::Oid current_role() override { return role_oid_; }
+  SqlResult<catalog::SnapshotPtr> BeginCatalogChange() override;
+  SqlStatus RequireOwnTransaction(std::string_view command) override;
+  SqlResult<NestedResult> RunNested(const parser::Statement& statement, std::string_view text,
+                                    const NestedOptions& options) override;
+  SqlResult<planner::PlanRef> PlanNested(const parser::Statement& statement,
+                                         std::string_view text) override;
 
   // ---- utility.cc, ddl.cc, copy.cc, cursors.cc
   SqlStatus RunUtility(Portal* portal, bool auto_commit, Outcome* outcome);
@@ -246,6 +259,10 @@ class Session final : private sql::SessionContext {
 
   // ---- context.cc: sql::SessionContext
   std::string CurrentUser() override { return user_; }
+  uint32_t CurrentRoleOid() override { return current_role(); }
+  std::string ClientAddress() override { return connection_.peer_address(); }
+  std::string CurrentQuery() override { return last_query_; }
+  bool TransactionReadOnly() override { return block_.read_only(); }
   std::string CurrentDatabase() override { return database_; }
   std::vector<std::string> SearchPath(bool with_implicit) override;
   std::string WriterName() override;
@@ -331,6 +348,8 @@ class Session final : private sql::SessionContext {
 
   // The running statement.
   bool running_ = false;
+  bool auto_commit_ = false;  // it is the only one of its transaction
+  int nesting_ = 0;           // of RunNested
   CancelReason cancel_ = CancelReason::kNone;
   env::FiberEvent cancel_event_;
   env::TimerId timeout_timer_ = env::TimerId::kNone;

@@ -68,7 +68,7 @@ void Session::SimpleQuery(std::string_view borrowed) {
         auto_commit, &outcome);
     // The last statement is answered only once its transaction is decided.
     if (status.ok() && last && !auto_commit)
-      status = block_.CommitImplicit(statement_catalog_.get());
+      status = block_.CommitImplicit(StatementCatalog().get());
     status = Explain(std::move(status));
     EndStatement();
     if (!status.ok()) {

@@ -70,6 +70,7 @@ sql::SqlStatus Session::Explain(SqlStatus status) const {
 }
 
 sql::SqlStatus Session::RunInTransaction(const Work& work, bool auto_commit, Outcome* outcome) {
+  auto_commit_ = auto_commit;
   if (auto_commit) return RunAutoCommit(work, outcome);
   // Work that ends a failed block looks at the state itself (utility.cc).
   if (block_.state() == IdleState()) SQL_RETURN_IF_ERROR(block_.StartImplicit());
@@ -89,7 +90,7 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
     if (block_.txn() != nullptr) began += block_.txn()->lock_wait();
     StopRuns();
     // The work may have ended the transaction itself, or opened a block.
-    if (status.ok()) status = block_.CommitImplicit(statement_catalog_.get());
+    if (status.ok()) status = block_.CommitImplicit(StatementCatalog().get());
     if (status.ok()) {
       manager_->metrics().commits.Add();
       return status;

@@ -99,6 +99,7 @@ void TransactionBlock::End(bool committed) {
   has_ddl_ = false;
   state_ = State::kIdle;
   settings_->EndTransaction(committed);
+  for (auto& [type, hooks] : hooks_) hooks->AfterTransaction(committed);
   locks_->EndTransaction();  // last: whoever gets them sees what was committed
 }
 
@@ -157,6 +158,12 @@ SqlStatus TransactionBlock::SetModes(const parser::TransactionModes& modes) {
 }
 
 SqlStatus TransactionBlock::FinishCommit(const catalog::CatalogSnapshot* names) {
+  for (auto& [type, hooks] : hooks_) {
+    if (SqlStatus status = hooks->BeforeCommit(); !status.ok()) {
+      End(false);
+      return status;
+    }
+  }
   Result<txn::CommitResult> result = txn_->Commit();
   SqlStatus status;
   if (!result.ok()) status = executor::FromTxn(result.status(), *txn_, names);
@@ -222,6 +229,7 @@ SqlStatus TransactionBlock::SetSavepoint(const std::string& name) {
   }
   if (points_.size() >= 10000) return {"53000", "too many savepoints in one transaction"};
   points_.push_back({name, txn_->SetSavepoint(), settings_->SetMark(), locks_->SetMark()});
+  for (auto& [type, hooks] : hooks_) hooks->OnSavepoint();
   return {};
 }
 
@@ -232,6 +240,7 @@ SqlStatus TransactionBlock::Release(const std::string& name) {
   std::optional<size_t> at = FindPoint(name);
   if (!at) return {"3B001", "savepoint \"" + name + "\" does not exist"};
   points_.resize(*at);
+  for (auto& [type, hooks] : hooks_) hooks->OnRelease(*at);
   return {};
 }
 
@@ -245,6 +254,7 @@ SqlStatus TransactionBlock::RollbackTo(const std::string& name) {
   txn_->RollbackTo(points_.back().savepoint);
   settings_->RollbackTo(points_.back().settings);
   locks_->RollbackTo(points_.back().locks);
+  for (auto& [type, hooks] : hooks_) hooks->OnRollbackTo(*at);
   state_ = State::kBlock;
   return {};
 }
@@ -255,6 +265,28 @@ SqlStatus TransactionBlock::CommitImplicit(const catalog::CatalogSnapshot* names
 
 void TransactionBlock::Abandon() {
   End(false);
+}
+
+TransactionHooks* TransactionBlock::FindHooks(std::type_index type) const {
+  for (const auto& [known, hooks] : hooks_) {
+    if (known == type) return hooks.get();
+  }
+  return nullptr;
+}
+
+TransactionHooks* TransactionBlock::AddHooks(std::type_index type,
+                                             std::unique_ptr<TransactionHooks> hooks) {
+  for (size_t i = 0; i < points_.size(); ++i) hooks->OnSavepoint();
+  return hooks_.emplace_back(type, std::move(hooks)).second.get();
+}
+
+SqlStatus TransactionBlock::DiscardTemporary() {
+  for (auto& [type, hooks] : hooks_) SQL_RETURN_IF_ERROR(hooks->OnDiscardTemporary());
+  return {};
+}
+
+void TransactionBlock::EndSession() {
+  for (auto& [type, hooks] : hooks_) hooks->OnSessionEnd();
 }
 
 }  // namespace borealis::session

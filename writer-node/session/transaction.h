@@ -12,9 +12,12 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
+#include <typeindex>
+#include <utility>
 #include <vector>
 
 #include "common/env/clock.h"
@@ -27,6 +30,26 @@
 #include "writer-node/txn/txn.h"
 
 namespace borealis::session {
+
+// State of a session that follows its transactions, such as deferred checks or temporary tables.
+// Savepoints form a stack and are named by their position in it, from 0.
+class TransactionHooks {
+ public:
+  virtual ~TransactionHooks() = default;
+  // Runs while the transaction can still read and write. An error rolls it back.
+  virtual sql::SqlStatus BeforeCommit() { return {}; }
+  // Runs after the transaction has ended; may run again without a transaction in between.
+  virtual void AfterTransaction(bool committed) {}
+  virtual void OnSavepoint() {}
+  // Forgets the savepoint and all later ones; what was done since stays.
+  virtual void OnRelease(size_t savepoint) {}
+  // Undoes what was done since the savepoint, which stays; later ones are gone.
+  virtual void OnRollbackTo(size_t savepoint) {}
+  // Runs for DISCARD TEMP and DISCARD ALL, in their transaction.
+  virtual sql::SqlStatus OnDiscardTemporary() { return {}; }
+  // Runs once, in the session's fiber, after the last transaction has ended.
+  virtual void OnSessionEnd() {}
+};
 
 class TransactionBlock {
  public:
@@ -80,6 +103,14 @@ class TransactionBlock {
   // The session ends.
   void Abandon();
 
+  // ---- hooks, called in the order in which they were added
+  // Returns null when none of that type was added.
+  TransactionHooks* FindHooks(std::type_index type) const;
+  // Keeps them for the session's life. They get OnSavepoint for each savepoint that exists.
+  TransactionHooks* AddHooks(std::type_index type, std::unique_ptr<TransactionHooks> hooks);
+  sql::SqlStatus DiscardTemporary();
+  void EndSession();
+
  private:
   struct Point {
     std::string name;
@@ -106,6 +137,8 @@ class TransactionBlock {
   Version last_commit_;
   env::WallTime started_;
   std::vector<Point> points_;
+  // A list, because a hook may add others while they are being called.
+  std::list<std::pair<std::type_index, std::unique_ptr<TransactionHooks>>> hooks_;
 };
 
 // "repeatable read" and its like.

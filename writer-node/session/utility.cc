@@ -337,8 +337,8 @@ sql::SqlStatus Session::RunDiscard(const parser::DiscardStmt& stmt, Outcome* out
       last_sequence_.reset();
       return {};
     case parser::DiscardKind::kTemporary:
-      outcome->tag = "DISCARD TEMP";  // there are no temporary tables
-      return {};
+      outcome->tag = "DISCARD TEMP";
+      return block_.DiscardTemporary();
     case parser::DiscardKind::kListeners:
       outcome->tag = "UNLISTEN";
       return {};
@@ -352,7 +352,7 @@ sql::SqlStatus Session::RunDiscard(const parser::DiscardStmt& stmt, Outcome* out
       locks_.UnlockAll();
       sequence_values_.clear();
       last_sequence_.reset();
-      return {};
+      return block_.DiscardTemporary();
   }
   return sql::InternalError("unknown DISCARD statement");
 }

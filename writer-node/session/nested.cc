@@ -1,0 +1,105 @@
+// Implements StatementContext: nested statements, and the start of a catalog change.
+#include <memory>
+#include <utility>
+
+#include "writer-node/session/session.h"
+
+namespace borealis::session {
+namespace {
+
+constexpr int kNestingMax = 16;
+
+sql::SqlError NoticeFields(std::string sqlstate, std::string message, std::string detail) {
+  sql::SqlError notice;
+  notice.sqlstate = std::move(sqlstate);
+  notice.message = std::move(message);
+  notice.detail = std::move(detail);
+  return notice;
+}
+
+// The result does not own the statement, and must not outlive it.
+sql::SqlResult<QueryPtr> BorrowedQuery(const parser::Statement& statement, std::string_view text) {
+  if (!IsPlanned(statement)) return sql::FeatureNotSupported("a nested utility statement");
+  auto query = std::make_shared<Query>();
+  query->text = text;
+  query->statement = std::shared_ptr<const parser::Statement>(std::shared_ptr<void>(), &statement);
+  return query;
+}
+
+}  // namespace
+
+void StatementContext::Notice(std::string sqlstate, std::string message, std::string detail) {
+  functions().Notify(sql::NoticeLevel::kNotice,
+                     NoticeFields(std::move(sqlstate), std::move(message), std::move(detail)));
+}
+
+void StatementContext::Warn(std::string sqlstate, std::string message, std::string detail) {
+  functions().Notify(sql::NoticeLevel::kWarning,
+                     NoticeFields(std::move(sqlstate), std::move(message), std::move(detail)));
+}
+
+sql::SqlResult<NestedResult> StatementContext::RunNestedSql(std::string_view text,
+                                                            const NestedOptions& options) {
+  SQL_ASSIGN_OR_RETURN(const auto statements, parser::Parse(text));
+  if (statements.size() != 1) return sql::InternalError("nested SQL must be one statement");
+  auto result = RunNested(*statements[0].statement, text, options);
+  if (!result.ok()) result.status().set_position(0);
+  return result;
+}
+
+sql::SqlResult<catalog::SnapshotPtr> Session::BeginCatalogChange() {
+  block_.txn()->BeginStatement();
+  SQL_ASSIGN_OR_RETURN(catalog::SnapshotPtr snapshot, ExactCatalog());
+  SQL_RETURN_IF_ERROR(RecordCatalogRead());
+  block_.set_has_ddl();
+  return snapshot;
+}
+
+sql::SqlStatus Session::RequireOwnTransaction(std::string_view command) {
+  if (auto_commit_) return {};
+  return {"25001", std::string(command) + " cannot run inside a transaction block"};
+}
+
+sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& statement,
+                                                std::string_view text,
+                                                const NestedOptions& options) {
+  if (nesting_ >= kNestingMax) return SqlStatus("54001", "stack depth limit exceeded");
+  Portal portal;
+  SQL_ASSIGN_OR_RETURN(portal.query, BorrowedQuery(statement, text));
+  portal.query->given_types = portal.param_types = options.param_types;
+  portal.params = options.params;
+  portal.check_privileges = options.check_privileges;
+  NestedResult result;
+  const auto run = [&]() -> SqlStatus {
+    SQL_RETURN_IF_ERROR(StartPlanned(&portal, false));
+    sql::Row row;
+    while (true) {
+      SQL_ASSIGN_OR_RETURN(const bool more, portal.run->Next(&row));
+      if (!more) return {};
+      ++result.rows;
+      row.resize(portal.plan->visible);
+      if (options.sink != nullptr) SQL_RETURN_IF_ERROR(options.sink(row));
+    }
+  };
+  const catalog::Oid outer_role = role_oid_;
+  if (options.role != 0) role_oid_ = options.role;
+  ++nesting_;
+  SqlStatus status = run();
+  --nesting_;
+  role_oid_ = outer_role;
+  if (!status.ok()) return status;
+  result.plan = portal.plan;
+  if (portal.plan->command != planner::CommandKind::kSelect) {
+    result.rows = portal.run->rows_affected();
+  }
+  return result;
+}
+
+sql::SqlResult<planner::PlanRef> Session::PlanNested(const parser::Statement& statement,
+                                                     std::string_view text) {
+  SQL_ASSIGN_OR_RETURN(const QueryPtr query, BorrowedQuery(statement, text));
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
+  return PlanFor(query.get(), snapshot, settings_.search_path());
+}
+
+}  // namespace borealis::session
