@@ -21,7 +21,12 @@ from pgclient import ConnectionLost, PgError
 from processes import ProcessCluster
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"), "borealis")
-STATEMENT_TIMEOUT = "10s"
+SETTINGS = (
+    "timezone = 'America/Los_Angeles'",
+    "datestyle = 'Postgres, MDY'",
+    "intervalstyle = 'postgres_verbose'",
+    "statement_timeout = '10s'",
+)
 
 
 def source_directory():
@@ -58,13 +63,11 @@ class Client:
     def answer(self, statement):
         """Returns what is compared, and the error or the last result."""
         if self.connection is None:
-            self.connection = self.server.connect(
-                database=self.database,
-                timezone="America/Los_Angeles",
-                datestyle="Postgres, MDY",
-                intervalstyle="postgres_verbose",
-                statement_timeout=STATEMENT_TIMEOUT,
-            )
+            self.connection = self.server.connect(database=self.database)
+            for setting in SETTINGS:
+                # A server that refuses a setting is found out by the answers that depend on it.
+                with contextlib.suppress(PgError):
+                    self.connection.query(f"SET {setting}")
         try:
             results = self.connection.query(statement.sql, statement.data)
         except (PgError, ConnectionLost) as error:
