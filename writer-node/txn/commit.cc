@@ -130,8 +130,8 @@ Result<CommitResult> Txn::Commit() {
   }
   ForgetUndo();
   ResolvePending(manager_->storage_->local_version());
-  reads_.AddAll(statement_reads_, options_.reads_max);
-  statement_reads_.Clear();
+  EndStatementReads();
+  CertifyReadsOfAlteredTables();
   if (const Status size = CheckSize(); !size.ok()) {
     Rollback();
     return size;

@@ -64,13 +64,19 @@ void Txn::BeginStatement(const StatementOptions& options) {
   start_local_ = options.start_local;
   asked_ = nullptr;
   statement_start_ = undo_.size();
-  reads_.AddAll(statement_reads_, options_.reads_max);
-  statement_reads_.Clear();
+  EndStatementReads();
   manager_->locks_.ResetCancel(owner_.get());
   if (options_.isolation == Isolation::kReadCommitted) has_snapshot_ = snapshot_strong_ = false;
   if (options.ask_ahead && !has_snapshot_) {
     asked_ = manager_->storage_->StartReadIndex(options_.quorum_wait);
   }
+}
+
+void Txn::EndStatementReads() {
+  reads_.AddAll(statement_reads_, options_.reads_max);
+  statement_reads_.Clear();
+  fetched_.AddAll(statement_fetched_, options_.reads_max);
+  statement_fetched_.Clear();
 }
 
 bool Txn::ShouldAskAhead() const {
@@ -109,6 +115,7 @@ Result<Version> Txn::EnsureSnapshot() {
 void Txn::RestartStatement() {
   UndoTo(statement_start_, /*keep_locks=*/true, /*keep_reads=*/false);
   statement_reads_.Clear();
+  statement_fetched_.Clear();
   failure_ = FailureKind::kNone;
   conflict_.reset();
   skipped_changed_ = false;
@@ -148,6 +155,7 @@ Result<std::optional<Bytes>> Txn::Get(ByteView key) {
     if (own->second.op == wire::Op::kDelete) return std::optional<Bytes>();
     return std::optional<Bytes>(own->second.value);
   }
+  NoteRead(key);
   RETURN_IF_ERROR(RecordRead(key));
   return manager_->reader_->Get(snapshot_, key);
 }
@@ -207,6 +215,7 @@ Result<std::vector<std::optional<Bytes>>> Txn::GetSome(std::span<const Bytes> ke
       continue;
     }
     if (next == stored.end()) break;
+    NoteRead(keys[i]);
     if (record == ReadRecord::kFetched) RETURN_IF_ERROR(RecordRead(keys[i]));
     out.push_back(std::move(*next++));
   }
@@ -236,10 +245,10 @@ Result<ScanPage> Txn::Scan(const ScanSpec& spec, ReadRecord record) {
   RETURN_IF_ERROR(EnsureSnapshot().status());
   ASSIGN_OR_RETURN(ScanPage page, manager_->reader_->Scan(snapshot_, spec));
   page = WithOwnWrites(spec, std::move(page));
-  if (record == ReadRecord::kFetched) {
-    RETURN_IF_ERROR(RecordRead(spec.reverse && page.more ? page.resume : spec.start,
-                               !spec.reverse && page.more ? page.resume : spec.end));
-  }
+  const Bytes& from = spec.reverse && page.more ? page.resume : spec.start;
+  const Bytes& to = !spec.reverse && page.more ? page.resume : spec.end;
+  NoteRead(from, to);
+  if (record == ReadRecord::kFetched) RETURN_IF_ERROR(RecordRead(from, to));
   return page;
 }
 
@@ -461,6 +470,11 @@ void Txn::UndoTo(size_t position, bool keep_locks, bool keep_reads) {
     Undo undo = std::move(undo_.back());
     undo_.pop_back();
     undo_bytes_ -= undo.bytes();
+    if (undo.key.empty()) {
+      undo_actions_.back()();
+      undo_actions_.pop_back();
+      continue;
+    }
     // It is gone if it had nothing but a lock that is kept.
     const auto [it, gone] = accesses_.try_emplace(undo.key);
     if (gone) bytes_ += undo.key.size() + kAccessOverheadBytes;
@@ -510,7 +524,13 @@ void Txn::RollbackTo(Savepoint savepoint) {
 
 void Txn::ForgetUndo() {
   DropInSlices(LoopOfFiber(), &undo_);
+  undo_actions_.clear();
   statement_start_ = pending_undo_ = undo_bytes_ = 0;
+}
+
+void Txn::OnUndo(std::function<void()> undo) {
+  undo_.emplace_back();
+  undo_actions_.push_back(std::move(undo));
 }
 
 void Txn::VisitWrites(ByteView start, ByteView end,
@@ -560,7 +580,11 @@ void Txn::End(Version committed) {
   DropInSlices(loop, &accesses_);
   reads_.Clear();
   statement_reads_.Clear();
+  fetched_.Clear();
+  statement_fetched_.Clear();
   DropInSlices(loop, &undo_);
+  undo_actions_.clear();
+  deferred_.reset();
 }
 
 void Txn::Cancel() {

@@ -211,6 +211,9 @@ class Txn {
   // READ accesses: the commit fails if anything there was modified since this statement's snapshot.
   Status AddRead(ByteView key);
   Status AddReadRange(ByteView start, ByteView end);
+  // Makes the commit fail if anything that this transaction reads of the table, before or after
+  // this call, was modified since. Writing or deleting the table's descriptor has the same effect.
+  void CertifyReadsOf(TableId table);
 
   // ---- savepoints: a stack; setting one costs nothing
   Savepoint SetSavepoint();
@@ -220,6 +223,9 @@ class Txn {
   void RollbackTo(Savepoint savepoint);
   // Nobody goes back to any savepoint set so far: what was kept for them is dropped.
   void ForgetUndo();
+  // Calls `undo` if the transaction goes back to a point before this call, by RollbackTo or
+  // RestartStatement. Lets state that is kept outside the write buffer follow savepoints.
+  void OnUndo(std::function<void()> undo);
 
   // ---- own writes, for the catalog's overlay of uncommitted DDL
   // Calls `visit` for each buffered write of [start, end), in key order; none stands for a delete.
@@ -250,6 +256,8 @@ class Txn {
 
   // The catalog's: what it made of this transaction's DDL, for as long as the transaction lives.
   std::shared_ptr<void>& overlay() { return overlay_; }
+  // Holds the executor's deferred constraint checks for as long as the transaction lives.
+  std::shared_ptr<void>& deferred() { return deferred_; }
 
   FailureKind failure() const { return failure_; }
   const std::optional<ConflictInfo>& conflict() const { return conflict_; }
@@ -268,7 +276,8 @@ class Txn {
     AccessKind write_kind = AccessKind::kUpdate;  // when op is set
     Bytes value;
   };
-  // The state of a key before a change, and the row lock that came with the change (0 = none).
+  // The state of a key before a change, and the row lock that came with the change (0 = none). An
+  // empty key stands for an entry of undo_actions_.
   struct Undo {
     Bytes key;
     KeyAccess before;
@@ -315,11 +324,18 @@ class Txn {
   Result<CommitResult> CommitInChunks();
   Result<CommitResult> JudgeLarge(const wire::Verdict& verdict, const wire::RequestBuilder& rest);
   // end of large_commit.cc
+  // ddl_reads.cc
+  void NoteRead(ByteView start, ByteView end);
+  void NoteRead(ByteView key);
+  void CertifyReadsOfAlteredTables();
+  // end of ddl_reads.cc
+  void EndStatementReads();
   void ResolvePending(Version base);
   void End(Version committed);
 
   TxnManager* const manager_;
   std::shared_ptr<void> overlay_;
+  std::shared_ptr<void> deferred_;
   TxnOptions options_;
   bool active_ = true;
 
@@ -340,6 +356,11 @@ class Txn {
   // this one, and of this one, which may be run again.
   ReadSet reads_;
   ReadSet statement_reads_;
+  // The same for all rows that were fetched. Only those of altered tables are certified.
+  ReadSet fetched_;
+  ReadSet statement_fetched_;
+  std::vector<TableId> certified_tables_;  // by CertifyReadsOf
+  std::vector<std::function<void()>> undo_actions_;
   std::deque<Undo> undo_;            // grows without moving what it has
   size_t statement_start_ = 0;       // position in undo_
   uint64_t statement_ = 0;           // count of BeginStatement
@@ -441,6 +462,8 @@ class TxnManager : public storage_client::StreamObserver {
 
 // System tables that belong to this layer; the catalog's own start above (docs/formats/catalog.md).
 inline constexpr TableId kWritersTable{2};  // key: u64 BE incarnation; value: format u8 = 1, name
+// The catalog's table descriptors, by u32 BE table id. A write here means DDL on that table.
+inline constexpr TableId kDescriptorsTable{3};
 
 // pg_current_xact_id(): incarnation in the upper 24 bits below the sign, sequence in the lower 39.
 // Reversible and positive. kResourceExhausted when either does not fit (16 million lives of
