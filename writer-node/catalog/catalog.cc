@@ -9,10 +9,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kStreamWait{10000};
 constexpr int kAutonomousTriesMax = 100;
-constexpr uint64_t kIdsAtOnce = 16;
-// Whose rows a snapshot is made of.
-constexpr TableId kSnapshotTables[] = {kTablesTable, kSequencesTable, kRolesTable, kDatabasesTable,
-                                       kSchemasTable};
+constexpr uint64_t kIdsAtOnce = 64;
 
 }  // namespace
 
@@ -246,6 +243,7 @@ Status Catalog::UseSequence(txn::Txn* txn, const SequenceDescriptor& sequence) {
 
 Status Catalog::UseCatalog(txn::Txn* txn) {
   for (TableId table : kSnapshotTables) {
+    if (table == kStatisticsTable) continue;
     const Bytes prefix = SystemPrefix(table);
     RETURN_IF_ERROR(txn->AddReadRange(prefix, wire::PrefixEnd(prefix)));
   }

@@ -104,6 +104,39 @@ class Ddl {
   explicit Ddl(Catalog* catalog, txn::Txn* txn, std::function<Status()> check_cancel = nullptr)
       : catalog_(catalog), txn_(txn), check_cancel_(std::move(check_cancel)) {}
 
+  // ---- Descriptors, stored as given (ddl_objects.cc).
+  //
+  // Put() inserts the object or replaces the one with its OID, in the database that the descriptor
+  // names. It fills in OIDs and ids that are 0, takes and releases names (kAlreadyExists), and
+  // holds KEY SHARE on the database, schema, roles and types that the object refers to, so that it
+  // and a concurrent Remove() of one of those cannot both commit. Remove() does not look for
+  // dependent objects, except that a database takes its contents with it.
+  Result<Oid> NewOid() { return catalog_->NewOid(); }
+  Status Put(RoleDescriptor* role);
+  Status Put(DatabaseDescriptor* database);
+  Status Put(SchemaDescriptor* schema);
+  Status Put(TypeDescriptor* type);
+  Status Put(CollationDescriptor* collation);
+  // Raises schema_version of an existing table; rows of indexes that it has lost become garbage.
+  Status Put(TableDescriptor* table);
+  // A new sequence starts at its start value. An existing one keeps its state.
+  Status Put(SequenceDescriptor* sequence);
+  Status Remove(const RoleDescriptor& role);
+  Status Remove(const DatabaseDescriptor& database);
+  Status Remove(const SchemaDescriptor& schema);
+  Status Remove(const TypeDescriptor& type);
+  Status Remove(const CollationDescriptor& collation);
+  Status Remove(const TableDescriptor& table);
+  Status Remove(const SequenceDescriptor& sequence);
+  // Stores a new database (its OID is always assigned here) with the schemas pg_catalog,
+  // information_schema and public; the last belongs to `public_owner` and has `public_acl`.
+  Status CreateDatabase(DatabaseDescriptor* database, Oid public_owner, const Acl& public_acl);
+  // Stores the sequence with a new epoch and the given state, as part of this transaction. With no
+  // state it continues from the last value that any writer has taken.
+  Status ResetSequence(SequenceDescriptor* sequence, std::optional<Catalog::SequenceState> state);
+  // Stores planner statistics. Does not conflict with DML on the table.
+  Status PutStatistics(TableId table, ByteView statistics);
+
   // False: existed already, or did not exist, and IF (NOT) EXISTS was given: the caller sends a
   // NOTICE.
   Result<bool> CreateTable(const NewTable& table);
@@ -147,6 +180,28 @@ class Ddl {
   const std::string& hint() const { return hint_; }
 
  private:
+  // Returns the transaction's catalog as seen from a database.
+  Result<SnapshotPtr> View(Oid database);
+  Status Pin(const Bytes& key);
+  Status PinRoles(Oid owner, const Acl& acl);
+  Status PinType(const CatalogSnapshot& catalog, Oid type);
+  Status PinReferences(const CatalogSnapshot& catalog, const TableDescriptor& table);
+  // Deletes the name rows that only `old` has and writes those that only `now` has.
+  struct NameEntry {
+    Bytes key;
+    Bytes value;
+    std::string what;  // for the error: relation "t"
+  };
+  Status MoveNames(const std::vector<NameEntry>& old, const std::vector<NameEntry>& now);
+  static std::vector<NameEntry> NamesOf(const TableDescriptor* table);
+  static std::vector<NameEntry> NamesOf(const SequenceDescriptor* sequence);
+  static std::vector<NameEntry> NamesOf(const TypeDescriptor* type);
+  static std::vector<NameEntry> NamesOf(const CollationDescriptor* collation);
+  static std::vector<NameEntry> NamesOf(const SchemaDescriptor* schema);
+  static std::vector<NameEntry> NamesOf(const DatabaseDescriptor* database);
+  static std::vector<NameEntry> NamesOf(const RoleDescriptor* role);
+  Status AssignOid(Oid* oid);
+
   Status Fail(std::string sqlstate, Code code, std::string message, std::string detail = "",
               std::string hint = "");
   // The catalog with everything this transaction did so far.

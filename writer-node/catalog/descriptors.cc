@@ -23,6 +23,14 @@ int TableDescriptor::ColumnPosition(ColumnId column) const {
   return -1;
 }
 
+int16_t TableDescriptor::AttNum(ColumnId column) const {
+  auto attnum = static_cast<uint32_t>(ColumnPosition(column) + 1);
+  for (const uint32_t dropped : dropped_attnums) {
+    if (dropped <= attnum) ++attnum;
+  }
+  return static_cast<int16_t>(attnum);
+}
+
 const IndexDescriptor* TableDescriptor::FindIndex(IndexId index) const {
   if (primary.id == index) return &primary;
   for (const IndexDescriptor& i : secondary) {

@@ -1,6 +1,9 @@
 // What the catalog knows of each object, as plain values. Encoded by encoding.h into rows of the
 // system keyspace (docs/formats/catalog.md). A descriptor that was published in a CatalogSnapshot
 // never changes; DDL copies it, changes the copy and writes that with version + 1.
+//
+// Stored expressions are SQL text to be bound with the search path {"public"}: objects of other
+// schemas are qualified, columns never are. Renames rewrite the text.
 #pragma once
 
 #include <cstdint>
@@ -10,18 +13,9 @@
 
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
+#include "writer-node/catalog/access_descriptors.h"
 
 namespace borealis::catalog {
-
-// PostgreSQL's object identifier: what clients see. Stands apart from TableId and IndexId.
-using Oid = uint32_t;
-
-inline constexpr Oid kPgCatalogSchemaOid = 11;
-inline constexpr Oid kPublicSchemaOid = 2200;
-inline constexpr Oid kInformationSchemaOid = 13000;
-inline constexpr Oid kBootstrapRoleOid = 10;
-inline constexpr Oid kDefaultDatabaseOid = 5;  // as PostgreSQL 15 numbers "postgres"
-inline constexpr Oid kFirstUserOid = 16384;
 
 struct ColumnDescriptor {
   ColumnId id;
@@ -42,13 +36,25 @@ struct ColumnDescriptor {
   // null): the DEFAULT when the column was added.
   uint32_t added = 0;
   Bytes missing = {};
+  Oid collation = 0;               // 0: that of the type
+  std::string generated_sql = {};  // GENERATED ALWAYS AS (...) STORED; empty = none
+  int32_t statistics_target = -1;
+  char storage = 0;  // pg_attribute.attstorage; 0: that of the type
+  Acl acl = {};
+  std::string comment = {};
   friend bool operator==(const ColumnDescriptor&, const ColumnDescriptor&) = default;
 };
 
 struct IndexColumn {
-  ColumnId column;
+  ColumnId column;  // none for an expression
   bool descending = false;
   bool nulls_first = false;  // PostgreSQL's default: true exactly when descending
+  // An expression over the table's columns, and the type of its result.
+  std::string expression_sql = {};
+  uint32_t type_oid = 0;
+  int32_t typmod = -1;
+  std::string opclass = {};  // empty: the default class of the type
+  Oid collation = 0;         // of a COLLATE clause; 0: that of the column or expression
   friend bool operator==(const IndexColumn&, const IndexColumn&) = default;
 };
 
@@ -66,6 +72,13 @@ struct IndexDescriptor {
   bool primary = false;  // holds the rows themselves
   IndexState state = IndexState::kPublic;
   std::vector<IndexColumn> columns;
+  std::vector<ColumnId> included = {};  // INCLUDE (...): not part of the key
+  std::string predicate_sql = {};       // of a partial index; empty = none
+  std::string method = "btree";
+  bool nulls_not_distinct = false;
+  std::vector<NamedValue> options = {};
+  bool clustered = false;
+  std::string comment = {};
   friend bool operator==(const IndexDescriptor&, const IndexDescriptor&) = default;
 };
 
@@ -75,7 +88,7 @@ enum class ConstraintType : char {
   kForeignKey = 'f',
   kCheck = 'c'
 };
-// pg_constraint's letters. Only NO ACTION and RESTRICT are implemented by DDL so far.
+// pg_constraint's letters.
 enum class ForeignKeyAction : char {
   kNoAction = 'a',
   kRestrict = 'r',
@@ -92,14 +105,64 @@ struct ConstraintDescriptor {
   // Primary key, unique: the index of this table. Foreign key: the unique index of the referenced
   // table.
   IndexId index;
-  // Foreign key. ref_columns[i] is referenced by columns[i]; MATCH SIMPLE.
+  // Foreign key. ref_columns[i] is referenced by columns[i].
   TableId ref_table;
   std::vector<ColumnId> ref_columns;
   ForeignKeyAction on_delete = ForeignKeyAction::kNoAction;
   ForeignKeyAction on_update = ForeignKeyAction::kNoAction;
   // Check: the expression as SQL text.
   std::string check_sql;
+  bool deferrable = false;
+  bool initially_deferred = false;
+  bool validated = true;  // false: NOT VALID; new rows are checked all the same
+  bool match_full = false;
+  std::vector<ColumnId> delete_set_columns = {};  // ON DELETE SET NULL (...); empty: all
+  bool no_inherit = false;
+  std::string comment = {};
   friend bool operator==(const ConstraintDescriptor&, const ConstraintDescriptor&) = default;
+};
+
+// pg_class.relkind. Only tables and materialized views have rows; the others have no index, not
+// even a primary one, and no hidden column.
+enum class RelationKind : char {
+  kTable = 'r',
+  kView = 'v',
+  kMaterializedView = 'm',
+  kComposite = 'c'
+};
+
+// pg_class.relpersistence. Unlogged relations are stored like permanent ones.
+enum class Persistence : char { kPermanent = 'p', kUnlogged = 'u', kTemporary = 't' };
+
+enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'd', kDrop = 'x' };
+
+// A column of a relation as a view's query knows it.
+struct ViewColumn {
+  ColumnId id;
+  std::string name = {};  // when the view was defined
+  bool used = false;      // the query reads it
+  friend bool operator==(const ViewColumn&, const ViewColumn&) = default;
+};
+
+// A relation that a view's query names. The query's text is never rewritten: it is bound through
+// these entries, so it follows renames, and `*` does not grow with the relation.
+struct ViewRelation {
+  std::string schema = {};  // as written; empty if the name is unqualified
+  std::string name = {};
+  Oid oid = 0;
+  std::vector<ViewColumn> columns = {};  // all that it had when the view was defined
+  friend bool operator==(const ViewRelation&, const ViewRelation&) = default;
+};
+
+// The query of a view or materialized view. Its outputs are the descriptor's columns, by position.
+struct ViewDefinition {
+  std::string sql = {};                       // a SELECT statement
+  std::vector<std::string> search_path = {};  // when the view was defined
+  std::vector<ViewRelation> relations = {};   // not those of views that it reads in turn
+  std::vector<Oid> objects = {};              // the user types and sequences that it names
+  Oid rule_oid = 0;                           // pg_rewrite.oid
+  bool populated = true;                      // false: a materialized view WITH NO DATA
+  friend bool operator==(const ViewDefinition&, const ViewDefinition&) = default;
 };
 
 struct TableDescriptor {
@@ -122,14 +185,36 @@ struct TableDescriptor {
   IndexId next_index{1};
   // A table of pg_catalog or information_schema: no keys, rows by virtual_tables.h.
   bool is_virtual = false;
+  Oid database = kDefaultDatabaseOid;
+  RelationKind kind = RelationKind::kTable;
+  Persistence persistence = Persistence::kPermanent;
+  OnCommit on_commit = OnCommit::kPreserveRows;
+  // The composite type of its rows, and the array over that. See RowTypeOid().
+  Oid row_type_oid = 0;
+  Oid row_array_oid = 0;
+  std::vector<uint32_t> dropped_attnums = {};  // ascending
+  ViewDefinition view = {};
+  std::vector<NamedValue> options = {};  // pg_class.reloptions, with a view's check_option
+  char replica_identity = 'd';
+  Acl acl = {};
+  std::string comment = {};
+
+  bool has_storage() const {
+    return kind == RelationKind::kTable || kind == RelationKind::kMaterializedView;
+  }
+  bool is_view() const { return kind == RelationKind::kView; }
+  // Tables of release 0.1 have no stored type OIDs. Theirs are derived from the table's OID, in a
+  // range that the OID counter does not reach.
+  Oid RowTypeOid() const { return row_type_oid != 0 ? row_type_oid : oid + 0x4000'0000; }
+  Oid RowArrayOid() const { return row_array_oid != 0 ? row_array_oid : oid + 0x5000'0000; }
 
   // Null when there is none.
   const ColumnDescriptor* FindColumn(std::string_view column) const;  // hidden ones are not found
   const ColumnDescriptor* FindColumn(ColumnId column) const;
   // Position in `columns`; -1 when there is none.
   int ColumnPosition(ColumnId column) const;
-  // pg_attribute.attnum: 1 + position.
-  int16_t AttNum(ColumnId column) const { return static_cast<int16_t>(ColumnPosition(column) + 1); }
+  // pg_attribute.attnum: 1 + position, counting dropped columns.
+  int16_t AttNum(ColumnId column) const;
   const IndexDescriptor* FindIndex(IndexId index) const;  // primary and secondary
   const IndexDescriptor* FindIndex(std::string_view index) const;
   const ConstraintDescriptor* FindConstraint(std::string_view constraint) const;
@@ -159,35 +244,79 @@ struct SequenceDescriptor {
   // Dropped with this column's table.
   TableId owned_by_table;
   ColumnId owned_by_column;
+  Oid database = kDefaultDatabaseOid;
+  int64_t cache = 1;  // as declared; writers size their ranges by demand
+  Persistence persistence = Persistence::kPermanent;
+  Acl acl = {};
+  std::string comment = {};
   friend bool operator==(const SequenceDescriptor&, const SequenceDescriptor&) = default;
-};
-
-struct RoleDescriptor {
-  Oid oid = 0;
-  std::string name;
-  bool superuser = false;
-  bool can_login = true;
-  bool create_db = false;
-  bool create_role = false;
-  int32_t connection_limit = -1;
-  // "SCRAM-SHA-256$<iterations>:<salt>$<stored key>:<server key>" as PostgreSQL writes it; empty =
-  // cannot log in by password.
-  std::string scram_verifier;
-  friend bool operator==(const RoleDescriptor&, const RoleDescriptor&) = default;
 };
 
 struct SchemaDescriptor {
   Oid oid = 0;
   std::string name;
   Oid owner = kBootstrapRoleOid;
+  Oid database = kDefaultDatabaseOid;
+  Acl acl = {};
+  std::string comment = {};
+  // Of a session's temporary schema: the writer process that the session runs in, else none.
+  Incarnation temporary_of = {};
   friend bool operator==(const SchemaDescriptor&, const SchemaDescriptor&) = default;
 };
 
-struct DatabaseDescriptor {
-  Oid oid = kDefaultDatabaseOid;
-  std::string name = "postgres";
+struct EnumLabel {
+  Oid oid = 0;  // stable: RENAME VALUE keeps it
+  std::string label = {};
+  float sort_order = 0;  // pg_enum.enumsortorder; never changes
+  friend bool operator==(const EnumLabel&, const EnumLabel&) = default;
+};
+
+struct DomainCheck {
+  Oid oid = 0;
+  std::string name = {};
+  std::string check_sql = {};
+  bool validated = true;
+  std::string comment = {};
+  friend bool operator==(const DomainCheck&, const DomainCheck&) = default;
+};
+
+// pg_type.typtype. A composite type is a TableDescriptor of RelationKind::kComposite.
+enum class TypeKind : char { kEnum = 'e', kDomain = 'd' };
+
+struct TypeDescriptor {
+  Oid oid = 0;
+  Oid array_oid = 0;
+  Oid database = kDefaultDatabaseOid;
+  Oid schema_oid = kPublicSchemaOid;
+  std::string schema = "public";
+  std::string name = {};
   Oid owner = kBootstrapRoleOid;
-  friend bool operator==(const DatabaseDescriptor&, const DatabaseDescriptor&) = default;
+  TypeKind kind = TypeKind::kEnum;
+  std::vector<EnumLabel> labels = {};  // of an enum, in their order
+  // Of a domain. Its checks name the value as the column `value`.
+  uint32_t base_type_oid = 0;
+  int32_t base_typmod = -1;
+  Oid collation = 0;
+  bool not_null = false;
+  std::string default_sql = {};
+  std::vector<DomainCheck> checks = {};
+  Acl acl = {};
+  std::string comment = {};
+  friend bool operator==(const TypeDescriptor&, const TypeDescriptor&) = default;
+};
+
+struct CollationDescriptor {
+  Oid oid = 0;
+  Oid database = kDefaultDatabaseOid;
+  Oid schema_oid = kPublicSchemaOid;
+  std::string schema = "public";
+  std::string name = {};
+  Oid owner = kBootstrapRoleOid;
+  char provider = 'i';  // pg_collation.collprovider
+  std::string locale = {};
+  bool deterministic = true;
+  std::string comment = {};
+  friend bool operator==(const CollationDescriptor&, const CollationDescriptor&) = default;
 };
 
 }  // namespace borealis::catalog

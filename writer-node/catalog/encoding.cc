@@ -2,6 +2,9 @@
 
 #include <limits>
 
+#include "writer-node/catalog/descriptor_fields.h"
+#include "writer-node/catalog/tagged.h"
+
 namespace borealis::catalog {
 namespace {
 
@@ -33,6 +36,22 @@ Status CheckFormat(ByteReader* r, const char* what) {
 Status Finish(const ByteReader& r, const char* what) {
   if (r.done()) return Status::Ok();
   return Corruption(std::string("catalog row of a ") + what + " is malformed");
+}
+
+// Reads the tagged fields that follow the fixed layout.
+template <typename T>
+void ReadTagged(ByteReader* r, T* descriptor) {
+  if (!tagged::Decode(r->Take(r->left()), descriptor)) r->Fail();
+}
+
+template <typename T>
+Result<T> DecodeTagged(ByteView bytes, const char* what) {
+  ByteReader r(bytes);
+  RETURN_IF_ERROR(CheckFormat(&r, what));
+  T descriptor;
+  ReadTagged(&r, &descriptor);
+  RETURN_IF_ERROR(Finish(r, what));
+  return descriptor;
 }
 
 bool ReadBool(ByteReader* r) {
@@ -224,8 +243,35 @@ Result<DroppedIndex> DecodeDroppedKey(ByteView key) {
 Bytes DatabaseKey(Oid oid) {
   return Key32(kDatabasesTable, oid);
 }
-Bytes SchemaKey(Oid oid) {
-  return Key32(kSchemasTable, oid);
+Bytes SchemaKey(Oid oid, Oid database) {
+  Bytes key = Key32(kSchemasTable, oid);
+  if (database != kDefaultDatabaseOid) PutU32BE(&key, database);
+  return key;
+}
+Bytes TypeKey(Oid oid) {
+  return Key32(kTypesTable, oid);
+}
+Bytes CollationKey(Oid oid) {
+  return Key32(kCollationsTable, oid);
+}
+Bytes StatisticsKey(TableId table) {
+  return Key32(kStatisticsTable, table.value());
+}
+Bytes ObjectNameKey(char kind, Oid scope, std::string_view name) {
+  return (Key32(kObjectNamesTable, scope) + kind).append(name);
+}
+
+Bytes Encode(const TypeDescriptor& type) {
+  return static_cast<char>(kFormat) + tagged::Encode(type);
+}
+Bytes Encode(const CollationDescriptor& collation) {
+  return static_cast<char>(kFormat) + tagged::Encode(collation);
+}
+Result<TypeDescriptor> DecodeType(ByteView bytes) {
+  return DecodeTagged<TypeDescriptor>(bytes, "type");
+}
+Result<CollationDescriptor> DecodeCollation(ByteView bytes) {
+  return DecodeTagged<CollationDescriptor>(bytes, "collation");
 }
 
 Bytes Encode(const TableDescriptor& t) {
@@ -247,18 +293,19 @@ Bytes Encode(const TableDescriptor& t) {
   for (const IndexDescriptor& index : t.secondary) PutIndex(&out, index);
   PutVarint(&out, t.constraints.size());
   for (const ConstraintDescriptor& c : t.constraints) PutConstraint(&out, c);
-  return out;
+  return out + tagged::Encode(t);
 }
 
 // Beyond the bytes: every index column must be a column of the table, as codecs rely on it.
 Status CheckTable(const TableDescriptor& t) {
   auto check = [&](const IndexDescriptor& index) {
     for (const IndexColumn& c : index.columns) {
-      if (t.ColumnPosition(c.column) < 0) return false;
+      if (c.expression_sql.empty() && t.ColumnPosition(c.column) < 0) return false;
     }
     return !index.columns.empty();
   };
-  bool ok = check(t.primary);
+  bool ok = t.has_storage() ? check(t.primary) : t.primary.columns.empty();
+  for (const IndexColumn& c : t.primary.columns) ok = ok && c.expression_sql.empty();
   for (const IndexDescriptor& index : t.secondary) ok = ok && check(index);
   return ok ? Status::Ok()
             : Corruption("catalog row of table " + t.name + ": an index without column");
@@ -284,6 +331,7 @@ Result<TableDescriptor> DecodeTable(ByteView bytes) {
   for (IndexDescriptor& index : t.secondary) index = ReadIndex(&r);
   t.constraints.resize(ReadCount(&r));
   for (ConstraintDescriptor& c : t.constraints) c = ReadConstraint(&r);
+  ReadTagged(&r, &t);
   RETURN_IF_ERROR(Finish(r, "table"));
   RETURN_IF_ERROR(CheckTable(t));
   return t;
@@ -307,7 +355,7 @@ Bytes Encode(const SequenceDescriptor& s) {
   PutVarint(&out, s.epoch);
   PutVarint(&out, s.owned_by_table.value());
   PutVarint(&out, s.owned_by_column.value());
-  return out;
+  return out + tagged::Encode(s);
 }
 
 Result<SequenceDescriptor> DecodeSequence(ByteView bytes) {
@@ -330,6 +378,7 @@ Result<SequenceDescriptor> DecodeSequence(ByteView bytes) {
   s.owned_by_table = ReadId<TableId>(&r);
   s.owned_by_column = ReadId<ColumnId>(&r);
   if (s.increment == 0 || s.min_value > s.max_value) r.Fail();
+  ReadTagged(&r, &s);
   RETURN_IF_ERROR(Finish(r, "sequence"));
   return s;
 }
@@ -343,7 +392,7 @@ Bytes Encode(const RoleDescriptor& role) {
                                    (role.create_db ? 4 : 0) | (role.create_role ? 8 : 0)));
   PutI32(&out, role.connection_limit);
   PutString(&out, role.scram_verifier);
-  return out;
+  return out + tagged::Encode(role);
 }
 
 Result<RoleDescriptor> DecodeRole(ByteView bytes) {
@@ -360,6 +409,7 @@ Result<RoleDescriptor> DecodeRole(ByteView bytes) {
   role.create_role = (flags & 8) != 0;
   role.connection_limit = static_cast<int32_t>(r.U32());
   role.scram_verifier = r.String();
+  ReadTagged(&r, &role);
   RETURN_IF_ERROR(Finish(r, "role"));
   return role;
 }
@@ -370,7 +420,7 @@ Bytes Encode(const DatabaseDescriptor& database) {
   PutVarint(&out, database.oid);
   PutString(&out, database.name);
   PutVarint(&out, database.owner);
-  return out;
+  return out + tagged::Encode(database);
 }
 
 Result<DatabaseDescriptor> DecodeDatabase(ByteView bytes) {
@@ -380,6 +430,7 @@ Result<DatabaseDescriptor> DecodeDatabase(ByteView bytes) {
   database.oid = ReadU32V(&r);
   database.name = r.String();
   database.owner = ReadU32V(&r);
+  ReadTagged(&r, &database);
   RETURN_IF_ERROR(Finish(r, "database"));
   return database;
 }
@@ -390,7 +441,7 @@ Bytes Encode(const SchemaDescriptor& schema) {
   PutVarint(&out, schema.oid);
   PutString(&out, schema.name);
   PutVarint(&out, schema.owner);
-  return out;
+  return out + tagged::Encode(schema);
 }
 
 Result<SchemaDescriptor> DecodeSchema(ByteView bytes) {
@@ -400,6 +451,7 @@ Result<SchemaDescriptor> DecodeSchema(ByteView bytes) {
   schema.oid = ReadU32V(&r);
   schema.name = r.String();
   schema.owner = ReadU32V(&r);
+  ReadTagged(&r, &schema);
   RETURN_IF_ERROR(Finish(r, "schema"));
   return schema;
 }

@@ -23,6 +23,14 @@ inline constexpr TableId kDatabasesTable{9};
 inline constexpr TableId kSchemasTable{10};
 inline constexpr TableId kRoleNamesTable{11};
 inline constexpr TableId kDroppedTable{12};
+inline constexpr TableId kTypesTable{13};
+inline constexpr TableId kCollationsTable{14};
+inline constexpr TableId kObjectNamesTable{15};
+inline constexpr TableId kStatisticsTable{16};
+// The tables whose rows make up a CatalogSnapshot.
+inline constexpr TableId kSnapshotTables[] = {kTablesTable,     kSequencesTable, kRolesTable,
+                                              kDatabasesTable,  kSchemasTable,   kTypesTable,
+                                              kCollationsTable, kStatisticsTable};
 
 // The first id of the counter of tables and sequences in the user keyspace.
 inline constexpr uint64_t kFirstTableId = 100;
@@ -37,13 +45,27 @@ Bytes SequenceStateKey(TableId id);
 Bytes RoleKey(Oid oid);
 Bytes RoleNameKey(std::string_view name);
 Bytes DatabaseKey(Oid oid);
-Bytes SchemaKey(Oid oid);
+Bytes SchemaKey(Oid oid, Oid database = kDefaultDatabaseOid);
+Bytes TypeKey(Oid oid);
+Bytes CollationKey(Oid oid);
+Bytes StatisticsKey(TableId table);
+// Reserves a name of a kind ('d' database, 'n' schema, 't' type, 'c' collation) within a scope.
+Bytes ObjectNameKey(char kind, Oid scope, std::string_view name);
+// Returns the scope of the names in a schema, unique in the cluster. That is the schema's OID,
+// except that `public` has the same OID everywhere, and so takes that of its database.
+inline Oid NameScope(Oid database, Oid schema) {
+  return schema == kPublicSchemaOid && database != kDefaultDatabaseOid ? database : schema;
+}
 
 Bytes Encode(const TableDescriptor& table);
 Bytes Encode(const SequenceDescriptor& sequence);
 Bytes Encode(const RoleDescriptor& role);
 Bytes Encode(const DatabaseDescriptor& database);
 Bytes Encode(const SchemaDescriptor& schema);
+Bytes Encode(const TypeDescriptor& type);
+Bytes Encode(const CollationDescriptor& collation);
+Result<TypeDescriptor> DecodeType(ByteView bytes);
+Result<CollationDescriptor> DecodeCollation(ByteView bytes);
 Result<TableDescriptor> DecodeTable(ByteView bytes);
 Result<SequenceDescriptor> DecodeSequence(ByteView bytes);
 Result<RoleDescriptor> DecodeRole(ByteView bytes);

@@ -4,6 +4,7 @@
 #include <atomic>
 
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/catalog/snapshot_contents.h"
 #include "writer-node/catalog/virtual_tables.h"
 
 namespace borealis::catalog {
@@ -15,61 +16,102 @@ Value FindOrNull(const SharedMap<Key, Value>& map, const Key& key) {
   return found == nullptr ? Value() : *found;
 }
 
-// By referenced table: positions in the table's constraints.
-std::map<TableId, std::vector<size_t>> ForeignKeysOf(const TableDescriptor* table) {
-  std::map<TableId, std::vector<size_t>> out;
-  for (size_t i = 0; table != nullptr && i < table->constraints.size(); ++i) {
-    const ConstraintDescriptor& c = table->constraints[i];
-    if (c.type == ConstraintType::kForeignKey) out[c.ref_table].push_back(i);
+template <typename T>
+std::shared_ptr<const T> FindByName(const SharedMap<Oid, std::shared_ptr<const T>>& map,
+                                    std::string_view name) {
+  for (const auto& [oid, object] : map) {
+    if (object->name == name) return object;
   }
-  return out;
+  return nullptr;
+}
+
+// Returns the id of the relation if it is of that kind, else none.
+TableId IdIfKind(const DatabaseContents::Relation* relation, char kind) {
+  return relation != nullptr && relation->kind == kind ? relation->id : TableId();
+}
+
+TableId IdByName(const DatabaseContents& contents, std::string_view schema, std::string_view name,
+                 char kind) {
+  return IdIfKind(contents.relations_by_name.Find(DatabaseContents::Name(schema, name)), kind);
+}
+
+SnapshotPtr ViewOf(const std::shared_ptr<const ClusterContents>& cluster, Oid database) {
+  std::weak_ptr<const CatalogSnapshot>& slot = cluster->views[database];
+  SnapshotPtr view = slot.lock();
+  if (view == nullptr) {
+    view = std::make_shared<const CatalogSnapshot>(cluster, database);
+    slot = view;
+  }
+  return view;
 }
 
 }  // namespace
 
+CatalogSnapshot::CatalogSnapshot()
+    : CatalogSnapshot(std::make_shared<const ClusterContents>(), kDefaultDatabaseOid) {}
+
+CatalogSnapshot::CatalogSnapshot(std::shared_ptr<const ClusterContents> cluster, Oid database)
+    : cluster_(std::move(cluster)),
+      database_(FindOrNull(cluster_->databases, database)),
+      contents_(FindOrNull(cluster_->contents, database)) {
+  if (database_ == nullptr) {
+    DatabaseDescriptor missing;
+    missing.oid = database;
+    if (database != kDefaultDatabaseOid) missing.name.clear();
+    database_ = std::make_shared<const DatabaseDescriptor>(std::move(missing));
+  }
+  if (contents_ == nullptr) contents_ = std::make_shared<const DatabaseContents>();
+}
+
+uint64_t CatalogSnapshot::number() const {
+  return cluster_->number == 0 ? 0 : cluster_->number << 32 | database_->oid;
+}
+
+SnapshotPtr CatalogSnapshot::ForDatabase(Oid database) const {
+  return ViewOf(cluster_, database);
+}
+
 TablePtr CatalogSnapshot::FindTable(std::string_view schema, std::string_view name) const {
-  const Relation* found = by_name_.Find(Name(schema, name));
-  if (found != nullptr && found->kind == 'r') return FindTable(found->id);
-  return FindVirtualTable(schema, name);
+  const TableId id = IdByName(*contents_, schema, name, 'r');
+  return id ? FindTable(id) : FindVirtualTable(schema, name);
 }
 
 TablePtr CatalogSnapshot::FindTable(TableId id) const {
-  return FindOrNull(tables_, id);
+  return FindOrNull(contents_->tables, id);
 }
 
 TablePtr CatalogSnapshot::FindTableByOid(Oid oid) const {
-  const Relation* found = by_oid_.Find(oid);
-  if (found != nullptr && found->kind == 'r') return FindTable(found->id);
-  return FindVirtualTable(oid);
+  const TableId id = IdIfKind(contents_->relations_by_oid.Find(oid), 'r');
+  return id ? FindTable(id) : FindVirtualTable(oid);
+}
+
+TablePtr CatalogSnapshot::FindTableByRowType(Oid type) const {
+  return FindTable(IdIfKind(contents_->relations_by_oid.Find(type), 't'));
 }
 
 SequencePtr CatalogSnapshot::FindSequence(std::string_view schema, std::string_view name) const {
-  const Relation* found = by_name_.Find(Name(schema, name));
-  return found != nullptr && found->kind == 'S' ? FindSequence(found->id) : nullptr;
+  return FindSequence(IdByName(*contents_, schema, name, 'S'));
 }
 
 SequencePtr CatalogSnapshot::FindSequence(TableId id) const {
-  return FindOrNull(sequences_, id);
+  return FindOrNull(contents_->sequences, id);
 }
 
 SequencePtr CatalogSnapshot::FindSequenceByOid(Oid oid) const {
-  const Relation* found = by_oid_.Find(oid);
-  return found != nullptr && found->kind == 'S' ? FindSequence(found->id) : nullptr;
+  return FindSequence(IdIfKind(contents_->relations_by_oid.Find(oid), 'S'));
 }
 
 std::optional<IndexRef> CatalogSnapshot::FindIndex(std::string_view schema,
                                                    std::string_view name) const {
-  const Relation* found = by_name_.Find(Name(schema, name));
-  if (found == nullptr || found->kind != 'i') return std::nullopt;
-  TablePtr table = FindTable(found->id);
+  TablePtr table = FindTable(IdByName(*contents_, schema, name, 'i'));
+  if (table == nullptr) return std::nullopt;
   const IndexId index = table->FindIndex(name)->id;
   return IndexRef{std::move(table), index};
 }
 
 std::optional<IndexRef> CatalogSnapshot::FindIndexByOid(Oid oid) const {
-  const Relation* found = by_oid_.Find(oid);
-  if (found == nullptr || found->kind != 'i') return std::nullopt;
-  TablePtr table = FindTable(found->id);
+  TablePtr table = FindTable(IdIfKind(contents_->relations_by_oid.Find(oid), 'i'));
+  if (table == nullptr) return std::nullopt;
   IndexId index = table->primary.id;
   for (const IndexDescriptor& secondary : table->secondary) {
     if (secondary.oid == oid) index = secondary.id;
@@ -77,38 +119,65 @@ std::optional<IndexRef> CatalogSnapshot::FindIndexByOid(Oid oid) const {
   return IndexRef{std::move(table), index};
 }
 
-RolePtr CatalogSnapshot::FindRole(std::string_view name) const {
-  for (const auto& [oid, role] : roles_) {
-    if (role->name == name) return role;
+TypePtr CatalogSnapshot::FindType(std::string_view schema, std::string_view name) const {
+  const Oid oid = FindOrNull(contents_->types_by_name, DatabaseContents::Name(schema, name));
+  return FindOrNull(contents_->types, oid);
+}
+
+TypePtr CatalogSnapshot::FindTypeByOid(Oid oid) const {
+  const Oid* element = contents_->types_by_array.Find(oid);
+  return FindOrNull(contents_->types, element != nullptr ? *element : oid);
+}
+
+CollationPtr CatalogSnapshot::FindCollation(std::string_view schema, std::string_view name) const {
+  for (const auto& [oid, collation] : contents_->collations) {
+    if (collation->name == name && collation->schema == schema) return collation;
   }
   return nullptr;
+}
+
+CollationPtr CatalogSnapshot::FindCollationByOid(Oid oid) const {
+  return FindOrNull(contents_->collations, oid);
+}
+
+RolePtr CatalogSnapshot::FindRole(std::string_view name) const {
+  return FindByName(cluster_->roles, name);
 }
 
 RolePtr CatalogSnapshot::FindRoleByOid(Oid oid) const {
-  return FindOrNull(roles_, oid);
+  return FindOrNull(cluster_->roles, oid);
+}
+
+DatabasePtr CatalogSnapshot::FindDatabase(std::string_view name) const {
+  return FindByName(cluster_->databases, name);
+}
+
+DatabasePtr CatalogSnapshot::FindDatabaseByOid(Oid oid) const {
+  return FindOrNull(cluster_->databases, oid);
 }
 
 const SchemaDescriptor* CatalogSnapshot::FindSchema(std::string_view name) const {
-  for (const auto& [oid, schema] : schemas_) {
-    if (schema.name == name) return &schema;
-  }
-  return nullptr;
+  return FindSchemaByOid(FindOrNull(contents_->schemas_by_name, std::string(name)));
 }
 
 const SchemaDescriptor* CatalogSnapshot::FindSchemaByOid(Oid oid) const {
-  auto it = schemas_.find(oid);
-  return it == schemas_.end() ? nullptr : &it->second;
+  return contents_->schemas.Find(oid);
+}
+
+StatisticsPtr CatalogSnapshot::FindStatistics(TableId table) const {
+  return FindOrNull(cluster_->statistics, table);
 }
 
 bool CatalogSnapshot::RelationExists(std::string_view schema, std::string_view name) const {
-  return FindTable(schema, name) != nullptr || FindSequence(schema, name) != nullptr ||
-         FindIndex(schema, name).has_value();
+  return contents_->relations_by_name.Find(DatabaseContents::Name(schema, name)) != nullptr ||
+         FindVirtualTable(schema, name) != nullptr;
 }
 
 std::vector<InboundForeignKey> CatalogSnapshot::ForeignKeysTo(TableId table) const {
   std::vector<InboundForeignKey> out;
-  for (auto it = foreign_keys_.LowerBound({table, TableId()});
-       it != foreign_keys_.end() && it->first.first == table; ++it) {
+  const auto& keys = contents_->foreign_keys;
+  for (auto it = keys.LowerBound({table, TableId()}); it != keys.end() && it->first.first == table;
+       ++it) {
     for (const size_t constraint : it->second) {
       out.push_back({FindTable(it->first.second), constraint});
     }
@@ -118,121 +187,47 @@ std::vector<InboundForeignKey> CatalogSnapshot::ForeignKeysTo(TableId table) con
 
 std::vector<SequencePtr> CatalogSnapshot::SequencesOwnedBy(TableId table) const {
   std::vector<SequencePtr> out;
-  for (const auto& [id, sequence] : sequences_) {
+  for (const auto& [id, sequence] : contents_->sequences) {
     if (sequence->owned_by_table == table) out.push_back(sequence);
   }
   return out;
 }
 
+const SharedMap<TableId, TablePtr>& CatalogSnapshot::tables() const {
+  return contents_->tables;
+}
+const SharedMap<TableId, SequencePtr>& CatalogSnapshot::sequences() const {
+  return contents_->sequences;
+}
+const SharedMap<Oid, TypePtr>& CatalogSnapshot::types() const {
+  return contents_->types;
+}
+const SharedMap<Oid, CollationPtr>& CatalogSnapshot::collations() const {
+  return contents_->collations;
+}
+const SharedMap<Oid, SchemaDescriptor>& CatalogSnapshot::schemas() const {
+  return contents_->schemas;
+}
+const SharedMap<Oid, RolePtr>& CatalogSnapshot::roles() const {
+  return cluster_->roles;
+}
+const SharedMap<Oid, DatabasePtr>& CatalogSnapshot::databases() const {
+  return cluster_->databases;
+}
+
 bool CatalogSnapshot::Concerns(ByteView key) {
   const auto prefix = wire::ParseKeyPrefix(key);
   if (!prefix || prefix->keyspace != wire::Keyspace::kSystem) return false;
-  return prefix->table == kTablesTable || prefix->table == kSequencesTable ||
-         prefix->table == kRolesTable || prefix->table == kSchemasTable ||
-         prefix->table == kDatabasesTable;
+  return std::ranges::find(kSnapshotTables, prefix->table) != std::end(kSnapshotTables);
 }
 
-Status CatalogSnapshot::ApplyChange(const Change& change) {
-  const auto& [key, value] = change;
-  if (!Concerns(key)) return Status::Ok();
-  const ByteView suffix = wire::KeySuffix(key);
-  if (suffix.size() != 4) return Corruption("catalog key " + ToHex(key) + " is malformed");
-  const TableId table = wire::ParseKeyPrefix(key)->table;
-  const uint32_t id = GetU32BE(suffix.data());
-  if (table == kTablesTable) {
-    TablePtr next;
-    if (value) {
-      ASSIGN_OR_RETURN(TableDescriptor decoded, DecodeTable(*value));
-      next = std::make_shared<const TableDescriptor>(std::move(decoded));
-    }
-    SetTable(TableId(id), next);
-  } else if (table == kSequencesTable) {
-    SequencePtr next;
-    if (value) {
-      ASSIGN_OR_RETURN(SequenceDescriptor decoded, DecodeSequence(*value));
-      next = std::make_shared<const SequenceDescriptor>(std::move(decoded));
-    }
-    SetSequence(TableId(id), next);
-  } else if (table == kRolesTable) {
-    roles_.Erase(id);
-    if (!value) return Status::Ok();
-    ASSIGN_OR_RETURN(RoleDescriptor decoded, DecodeRole(*value));
-    roles_.Put(id, std::make_shared<const RoleDescriptor>(std::move(decoded)));
-  } else if (table == kSchemasTable) {
-    schemas_.erase(id);
-    if (!value) return Status::Ok();
-    ASSIGN_OR_RETURN(schemas_[id], DecodeSchema(*value));
-  } else if (value) {
-    ASSIGN_OR_RETURN(database_, DecodeDatabase(*value));
-  }
-  return Status::Ok();
-}
-
-// The table and its indexes.
-std::vector<CatalogSnapshot::NamedRelation> CatalogSnapshot::RelationsOf(
-    const TableDescriptor* table) {
-  std::vector<NamedRelation> out;
-  if (table == nullptr) return out;
-  out.push_back({{table->schema, table->name}, table->oid, {'r', table->id}});
-  const auto add = [&](const IndexDescriptor& index) {
-    out.push_back({{table->schema, index.name}, index.oid, {'i', table->id}});
-  };
-  if (table->has_primary_key()) add(table->primary);
-  for (const IndexDescriptor& index : table->secondary) add(index);
-  return out;
-}
-
-void CatalogSnapshot::Rename(const std::vector<NamedRelation>& old,
-                             const std::vector<NamedRelation>& now) {
-  for (const NamedRelation& relation : old) {
-    if (std::find(now.begin(), now.end(), relation) != now.end()) continue;
-    // Another change of the same transaction may have given the name away already.
-    const Relation* named = by_name_.Find(relation.name);
-    if (named != nullptr && *named == relation.relation) by_name_.Erase(relation.name);
-    by_oid_.Erase(relation.oid);
-  }
-  for (const NamedRelation& relation : now) {
-    by_name_.Put(relation.name, relation.relation);
-    by_oid_.Put(relation.oid, relation.relation);
-  }
-}
-
-void CatalogSnapshot::SetTable(TableId id, const TablePtr& table) {
-  const TablePtr old = FindTable(id);
-  Rename(RelationsOf(old.get()), RelationsOf(table.get()));
-  const auto keys = ForeignKeysOf(table.get());
-  for (const auto& [parent, constraints] : ForeignKeysOf(old.get())) {
-    if (!keys.contains(parent)) foreign_keys_.Erase({parent, id});
-  }
-  for (const auto& [parent, constraints] : keys) foreign_keys_.Put({parent, id}, constraints);
-  if (table != nullptr) {
-    tables_.Put(id, table);
-  } else {
-    tables_.Erase(id);
-  }
-}
-
-void CatalogSnapshot::SetSequence(TableId id, const SequencePtr& sequence) {
-  const auto relations = [id](const SequencePtr& s) {
-    std::vector<NamedRelation> out;
-    if (s != nullptr) out.push_back({{s->schema, s->name}, s->oid, {'S', id}});
-    return out;
-  };
-  Rename(relations(FindSequence(id)), relations(sequence));
-  if (sequence != nullptr) {
-    sequences_.Put(id, sequence);
-  } else {
-    sequences_.Erase(id);
-  }
-}
-
-Result<std::shared_ptr<const CatalogSnapshot>> CatalogSnapshot::With(
-    const std::vector<Change>& changes) const {
+Result<SnapshotPtr> CatalogSnapshot::With(const std::vector<Change>& changes) const {
   static std::atomic<uint64_t> last_number{0};
-  auto copy = std::make_shared<CatalogSnapshot>(*this);
-  copy->number_ = ++last_number;
-  for (const Change& change : changes) RETURN_IF_ERROR(copy->ApplyChange(change));
-  return std::shared_ptr<const CatalogSnapshot>(std::move(copy));
+  auto next = std::make_shared<ClusterContents>(*cluster_);
+  next->number = ++last_number;
+  next->views.clear();
+  for (const Change& change : changes) RETURN_IF_ERROR(next->Apply(change));
+  return ViewOf(next, database_->oid);
 }
 
 }  // namespace borealis::catalog

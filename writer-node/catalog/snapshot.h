@@ -21,6 +21,10 @@ namespace borealis::catalog {
 using TablePtr = std::shared_ptr<const TableDescriptor>;
 using SequencePtr = std::shared_ptr<const SequenceDescriptor>;
 using RolePtr = std::shared_ptr<const RoleDescriptor>;
+using DatabasePtr = std::shared_ptr<const DatabaseDescriptor>;
+using TypePtr = std::shared_ptr<const TypeDescriptor>;
+using CollationPtr = std::shared_ptr<const CollationDescriptor>;
+using StatisticsPtr = std::shared_ptr<const Bytes>;
 
 // A foreign key seen from the table it points at.
 struct InboundForeignKey {
@@ -33,31 +37,54 @@ struct IndexRef {
   IndexId index;
 };
 
-// Names are compared exactly: folding to lower case is the parser's. A snapshot shares with the one
-// that it was made of whatever they have in common.
+struct ClusterContents;
+struct DatabaseContents;
+
+// The view of one database, together with the roles and databases, which all views share. Names are
+// compared exactly: folding to lower case is the parser's. A snapshot shares with the one that it
+// was made of whatever they have in common.
 class CatalogSnapshot {
  public:
-  CatalogSnapshot() = default;
+  // An empty catalog, seen from the default database.
+  CatalogSnapshot();
+  CatalogSnapshot(std::shared_ptr<const ClusterContents> cluster, Oid database);
 
-  // Of this one alone within the process (0: an empty one): whoever only wants to know it again
-  // need not keep it.
-  uint64_t number() const { return number_; }
+  // Identifies this version and database within the process (0: an empty catalog): whoever only
+  // wants to know it again need not keep it.
+  uint64_t number() const;
 
-  // Null when there is none. Virtual tables (pg_catalog, information_schema) are found as well.
+  // Returns the same version as seen from a database: the same pointer for as long as anybody holds
+  // it. The view of a database that does not exist is empty; see database_exists().
+  std::shared_ptr<const CatalogSnapshot> ForDatabase(Oid database) const;
+  const DatabaseDescriptor& database() const { return *database_; }
+  bool database_exists() const { return FindDatabaseByOid(database_->oid) != nullptr; }
+
+  // Null when there is none. Relations of every RelationKind are found, and the virtual tables
+  // (pg_catalog, information_schema) as well.
   TablePtr FindTable(std::string_view schema, std::string_view name) const;
   TablePtr FindTable(TableId id) const;  // no virtual ones: they have no id
   TablePtr FindTableByOid(Oid oid) const;
+  // By RowTypeOid() or RowArrayOid(); no virtual ones.
+  TablePtr FindTableByRowType(Oid type) const;
   SequencePtr FindSequence(std::string_view schema, std::string_view name) const;
   SequencePtr FindSequence(TableId id) const;
   SequencePtr FindSequenceByOid(Oid oid) const;
   // Index names share the schema's namespace with tables and sequences.
   std::optional<IndexRef> FindIndex(std::string_view schema, std::string_view name) const;
   std::optional<IndexRef> FindIndexByOid(Oid oid) const;
+  // Enums and domains; by OID also through the OID of the array type.
+  TypePtr FindType(std::string_view schema, std::string_view name) const;
+  TypePtr FindTypeByOid(Oid oid) const;
+  CollationPtr FindCollation(std::string_view schema, std::string_view name) const;
+  CollationPtr FindCollationByOid(Oid oid) const;
   RolePtr FindRole(std::string_view name) const;
   RolePtr FindRoleByOid(Oid oid) const;
+  DatabasePtr FindDatabase(std::string_view name) const;
+  DatabasePtr FindDatabaseByOid(Oid oid) const;
   const SchemaDescriptor* FindSchema(std::string_view name) const;
   const SchemaDescriptor* FindSchemaByOid(Oid oid) const;
-  const DatabaseDescriptor& database() const { return database_; }
+  // The bytes last given to Ddl::PutStatistics() for the table.
+  StatisticsPtr FindStatistics(TableId table) const;
   // Whether a table, index or sequence has that name.
   bool RelationExists(std::string_view schema, std::string_view name) const;
 
@@ -67,52 +94,26 @@ class CatalogSnapshot {
   std::vector<SequencePtr> SequencesOwnedBy(TableId table) const;
 
   // Stored objects in the order of their ids. Virtual tables: virtual_tables.h.
-  const SharedMap<TableId, TablePtr>& tables() const { return tables_; }
-  const SharedMap<TableId, SequencePtr>& sequences() const { return sequences_; }
-  const SharedMap<Oid, RolePtr>& roles() const { return roles_; }
-  const std::map<Oid, SchemaDescriptor>& schemas() const { return schemas_; }
+  const SharedMap<TableId, TablePtr>& tables() const;
+  const SharedMap<TableId, SequencePtr>& sequences() const;
+  const SharedMap<Oid, TypePtr>& types() const;
+  const SharedMap<Oid, CollationPtr>& collations() const;
+  const SharedMap<Oid, SchemaDescriptor>& schemas() const;
+  const SharedMap<Oid, RolePtr>& roles() const;
+  const SharedMap<Oid, DatabasePtr>& databases() const;
 
-  // A copy with rows of the system keyspace put (value) or deleted (none) on top. Rows of other
-  // tables are ignored. kCorruption, kUnsupported when a row does not decode.
+  // A copy with rows of the system keyspace put (value) or deleted (none) on top, seen from the
+  // same database. Rows of other tables are ignored. kCorruption, kUnsupported when a row does not
+  // decode.
   using Change = std::pair<ByteView, std::optional<ByteView>>;
   Result<std::shared_ptr<const CatalogSnapshot>> With(const std::vector<Change>& changes) const;
   // Whether With() would change anything for such a key.
   static bool Concerns(ByteView key);
 
  private:
-  using Name = std::pair<std::string, std::string>;  // schema, relation
-  // What a name or an OID stands for. Of an index its table: that has to be asked for the rest, but
-  // most changes of a table leave this as it is.
-  struct Relation {
-    char kind = 'r';  // r table, i index, S sequence
-    TableId id;
-    friend bool operator==(const Relation&, const Relation&) = default;
-  };
-  struct NamedRelation {
-    Name name;
-    Oid oid = 0;
-    Relation relation;
-    friend bool operator==(const NamedRelation&, const NamedRelation&) = default;
-  };
-
-  Status ApplyChange(const Change& change);
-  // Null: there is none any more.
-  void SetTable(TableId id, const TablePtr& table);
-  void SetSequence(TableId id, const SequencePtr& sequence);
-  static std::vector<NamedRelation> RelationsOf(const TableDescriptor* table);
-  void Rename(const std::vector<NamedRelation>& old, const std::vector<NamedRelation>& now);
-
-  uint64_t number_ = 0;
-  SharedMap<TableId, TablePtr> tables_;
-  SharedMap<TableId, SequencePtr> sequences_;
-  SharedMap<Oid, RolePtr> roles_;
-  std::map<Oid, SchemaDescriptor> schemas_;
-  DatabaseDescriptor database_;
-  // Derived.
-  SharedMap<Name, Relation> by_name_;
-  SharedMap<Oid, Relation> by_oid_;
-  // By referenced table and child: positions in the child's constraints.
-  SharedMap<std::pair<TableId, TableId>, std::vector<size_t>> foreign_keys_;
+  std::shared_ptr<const ClusterContents> cluster_;
+  DatabasePtr database_;
+  std::shared_ptr<const DatabaseContents> contents_;
 };
 
 using SnapshotPtr = std::shared_ptr<const CatalogSnapshot>;
