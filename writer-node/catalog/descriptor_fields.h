@@ -107,6 +107,7 @@ void Fields(V& v, IndexDescriptor*) {
   v(6, &IndexDescriptor::options);
   v(7, &IndexDescriptor::clustered);
   v(8, &IndexDescriptor::comment);
+  v(9, &IndexDescriptor::deferrable);
 }
 
 template <typename V>
@@ -179,6 +180,7 @@ void Fields(V& v, EnumLabel*) {
   v(1, &EnumLabel::oid);
   v(2, &EnumLabel::label);
   v(3, &EnumLabel::sort_order);
+  v(4, &EnumLabel::key);
 }
 
 template <typename V>

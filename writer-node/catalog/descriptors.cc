@@ -68,6 +68,11 @@ bool TableDescriptor::has_primary_key() const {
   });
 }
 
+sql::Type TableDescriptor::KeyType(const IndexColumn& column) const {
+  const ColumnDescriptor* plain = FindColumn(column.column);
+  return plain == nullptr || column.link != nullptr ? column.type() : plain->type();
+}
+
 size_t TableDescriptor::visible_columns() const {
   return static_cast<size_t>(std::count_if(columns.begin(), columns.end(),
                                            [](const ColumnDescriptor& c) { return !c.hidden; }));

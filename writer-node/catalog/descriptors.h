@@ -7,15 +7,22 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
+#include "common/sql/types.h"
 #include "writer-node/catalog/access_descriptors.h"
 
 namespace borealis::catalog {
+
+// The run-time form of a user-defined type or of a type with a collation. It is not stored: the
+// snapshot sets it, and sets it again when the type changes. Links are equal only if identical, so
+// a descriptor differs from its predecessor after ALTER TYPE.
+using TypeLink = std::shared_ptr<const sql::Type>;
 
 struct ColumnDescriptor {
   ColumnId id;
@@ -42,6 +49,9 @@ struct ColumnDescriptor {
   char storage = 0;  // pg_attribute.attstorage; 0: that of the type
   Acl acl = {};
   std::string comment = {};
+  TypeLink link = {};
+
+  sql::Type type() const { return link != nullptr ? *link : sql::Type{type_oid, typmod}; }
   friend bool operator==(const ColumnDescriptor&, const ColumnDescriptor&) = default;
 };
 
@@ -55,6 +65,10 @@ struct IndexColumn {
   int32_t typmod = -1;
   std::string opclass = {};  // empty: the default class of the type
   Oid collation = 0;         // of a COLLATE clause; 0: that of the column or expression
+  TypeLink link = {};
+
+  // Returns the type of an expression. TableDescriptor::KeyType() serves plain columns too.
+  sql::Type type() const { return link != nullptr ? *link : sql::Type{type_oid, typmod}; }
   friend bool operator==(const IndexColumn&, const IndexColumn&) = default;
 };
 
@@ -78,6 +92,7 @@ struct IndexDescriptor {
   bool nulls_not_distinct = false;
   std::vector<NamedValue> options = {};
   bool clustered = false;
+  bool deferrable = false;  // backs a deferrable constraint, and is stored like a non-unique index
   std::string comment = {};
   friend bool operator==(const IndexDescriptor&, const IndexDescriptor&) = default;
 };
@@ -221,6 +236,8 @@ struct TableDescriptor {
   // The constraint that an index backs (primary key or unique); null for a plain index.
   const ConstraintDescriptor* ConstraintOf(IndexId index) const;
   bool has_primary_key() const;
+  // Returns the type, with the collation, by which an index orders one of its columns.
+  sql::Type KeyType(const IndexColumn& column) const;
   // Hidden columns left out.
   size_t visible_columns() const;
   friend bool operator==(const TableDescriptor&, const TableDescriptor&) = default;
@@ -268,6 +285,7 @@ struct EnumLabel {
   Oid oid = 0;  // stable: RENAME VALUE keeps it
   std::string label = {};
   float sort_order = 0;  // pg_enum.enumsortorder; never changes
+  Bytes key = {};        // what rows store for it (sql::EnumLabel)
   friend bool operator==(const EnumLabel&, const EnumLabel&) = default;
 };
 
