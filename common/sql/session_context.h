@@ -61,6 +61,8 @@ class SessionContext {
   virtual int64_t ClockTimestamp() { return TransactionTimestamp(); }
   virtual int64_t ServerStartTimestamp() { return 0; }
   virtual uint64_t RandomBits() { return 0; }
+  // Returns bits that setseed() has no influence on.
+  virtual uint64_t UnseededRandomBits() { return 0; }
   virtual void SetSeed(double seed) {}
   virtual SqlStatus Sleep(double seconds) { return FeatureNotSupported("pg_sleep here"); }
   // 57014 once the statement was cancelled; asked for between batches.

@@ -273,6 +273,7 @@ class Session final : private sql::SessionContext, private StatementContext {
   int64_t StatementTimestamp() override;
   int64_t ClockTimestamp() override;
   uint64_t RandomBits() override;
+  uint64_t UnseededRandomBits() override { return services_.random->U64(); }
   void SetSeed(double seed) override;
   SqlStatus Sleep(double seconds) override;
   SqlStatus CheckCancel() override;
