@@ -98,7 +98,7 @@ spec:
                 memberId: {type: integer, format: int64, description: Of the member that is replaced.}
                 newMember: {type: string, description: The pod of the member that takes its place.}
                 leader: {type: string}
-                progress: {type: string, description: Members that a Scrub has read, of how many.}
+                progress: {type: string, description: "Members that a Scrub has read, of how many."}
                 members:
                   type: array
                   description: Those that a Scrub reads.
