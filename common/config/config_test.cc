@@ -103,6 +103,8 @@ TEST_F(ConfigTest, WrongFilesAreNamedWithTheLine) {
       {"nothing: 1\n", "p.yaml:1: unknown parameter nothing"},
       {"ticks: [1, 2]\n", "p.yaml:1: parameter ticks: expected a single value"},
       {"- ticks\n", "p.yaml:1: expected a mapping of parameters to values"},
+      {"ticks: 1\n---\nratio: 1\n",
+       "p.yaml:3: the file has a second YAML document; remove the line ---"},
       {"ticks: 1\nticks: 2\n", "p.yaml:2: parameter ticks stands there twice"},
   };
   for (const auto& [text, message] : cases) {
@@ -117,6 +119,14 @@ TEST_F(ConfigTest, WrongFilesAreNamedWithTheLine) {
   }
   WriteFile("");
   EXPECT_TRUE(registry_.LoadYaml("p.yaml", files_).ok());
+}
+
+TEST_F(ConfigTest, BooleansHaveAllSpellingsOfYaml) {
+  for (const std::string word : {"True", "False", "TRUE", "FALSE"}) {
+    WriteFile("chaos: " + word + "\n");
+    ASSERT_TRUE(registry_.LoadYaml("p.yaml", files_).ok()) << word;
+    EXPECT_EQ(*chaos_, word[0] == 'T');
+  }
 }
 
 TEST_F(ConfigTest, ValuesReadBackAsFormatted) {

@@ -73,6 +73,8 @@ std::string FormatWithUnit(int64_t value, const std::array<Unit, N>& units) {
 }
 
 std::optional<Value> ParseBool(const std::string& text) {
+  if (text == "True" || text == "TRUE") return Value(true);
+  if (text == "False" || text == "FALSE") return Value(false);
   if (text == "true" || text == "yes" || text == "on" || text == "1") return Value(true);
   if (text == "false" || text == "no" || text == "off" || text == "0") return Value(false);
   return std::nullopt;

@@ -42,7 +42,13 @@ Status Registry::LoadYaml(const std::string& path, env::FileSystem& files) {
   Result<Bytes> text = files.ReadFile(path, kFileBytesMax);
   if (!text.ok()) return text.status();
   try {
-    return Apply(*this, path, YAML::Load(*text));
+    const std::vector<YAML::Node> documents = YAML::LoadAll(*text);
+    for (size_t i = 1; i < documents.size(); ++i) {
+      if (documents[i].IsNull()) continue;
+      return InvalidArgument(At(path, documents[i].Mark()) +
+                             ": the file has a second YAML document; remove the line ---");
+    }
+    return documents.empty() ? Status::Ok() : Apply(*this, path, documents[0]);
   } catch (const YAML::ParserException& e) {
     return InvalidArgument(At(path, e.mark) + ": " + e.msg);
   } catch (const YAML::Exception& e) {

@@ -70,7 +70,10 @@ std::vector<std::string> SplitList(const std::string& text) {
   std::vector<std::string> parts;
   for (size_t start = 0; start < text.size();) {
     const size_t comma = std::min(text.find(',', start), text.size());
-    if (comma > start) parts.push_back(text.substr(start, comma - start));
+    const size_t first = text.find_first_not_of(" \t", start);
+    if (first < comma) {
+      parts.push_back(text.substr(first, text.find_last_not_of(" \t", comma - 1) + 1 - first));
+    }
     start = comma + 1;
   }
   return parts;

@@ -169,7 +169,7 @@ TEST(HandoverTest, SigtermUnderLoadLosesNoWriteAndLittleTime) {
 
 // After an election, and when the preferred zone's member is back.
 TEST(HandoverTest, TheLeaderGoesToTheBestZoneThatHasAMember) {
-  TestCluster cluster(3, {"--leader-zones=z2,z1"});
+  TestCluster cluster(3, {"--leader-zones= z2 , z1"});
   const auto leads = [&cluster](int member) {
     const auto deadline = env::SystemClock().Monotonic() + std::chrono::seconds(90);
     while (cluster.Leader() != member && env::SystemClock().Monotonic() < deadline) {
