@@ -117,6 +117,9 @@ std::string IdentityName(const api::Cluster& c) {
 std::string SecretName(const api::Cluster& c) {
   return c.name + "-superuser";
 }
+std::string AppSecretName(const api::Cluster& c) {
+  return c.name + "-app";
+}
 std::string HeadlessName(const api::Cluster& c) {
   return c.name + "-storage";
 }
@@ -167,14 +170,15 @@ Json IdentityConfigMap(const api::Cluster& cluster, const Identity& identity) {
   for (const Member& m : identity.founders) {
     founders.push_back({{"id", m.id}, {"pod", m.pod}, {"zone", m.zone}});
   }
+  Json data = {{"clusterId", identity.cluster_id},
+               {"members", members.dump()},
+               {"founders", founders.dump()},
+               {"lastMemberId", std::to_string(identity.last_id)}};
+  if (identity.app_database) data["appDatabase"] = "true";
   return {{"apiVersion", "v1"},
           {"kind", "ConfigMap"},
           {"metadata", Metadata(cluster, IdentityName(cluster), "", DataIsOwned(cluster))},
-          {"data",
-           {{"clusterId", identity.cluster_id},
-            {"members", members.dump()},
-            {"founders", founders.dump()},
-            {"lastMemberId", std::to_string(identity.last_id)}}}};
+          {"data", std::move(data)}};
 }
 
 Result<Identity> ParseIdentity(const Json& config_map) {
@@ -182,6 +186,7 @@ Result<Identity> ParseIdentity(const Json& config_map) {
     Identity identity;
     const Json& data = config_map.at("data");
     identity.cluster_id = data.at("clusterId").get<std::string>();
+    identity.app_database = data.value("appDatabase", "") == "true";
     const Json members = Json::parse(data.at("members").get<std::string>());
     for (const Json& m : members) {
       identity.members.push_back({m.at("id").get<uint64_t>(), m.at("pod").get<std::string>(),
@@ -215,26 +220,40 @@ Result<Identity> ParseIdentity(const Json& config_map) {
   }
 }
 
-Json SuperuserSecret(const api::Cluster& cluster, const std::string& password) {
+namespace {
+
+// The role logs in to the database of its own name.
+Json LoginSecret(const api::Cluster& cluster, const std::string& name, const std::string& role,
+                 const std::string& password) {
   const std::string port = std::to_string(kSqlPort), escaped = PercentEncode(password);
   std::string hosts;
   for (int n = 0; n < cluster.writers; ++n) {
     hosts += (n > 0 ? "," : "") + Host(cluster, WriterName(cluster, n)) + ":" + port;
   }
-  Json metadata = Metadata(cluster, SecretName(cluster), "", DataIsOwned(cluster));
+  Json metadata = Metadata(cluster, name, "", DataIsOwned(cluster));
   return {{"apiVersion", "v1"},
           {"kind", "Secret"},
           {"metadata", std::move(metadata)},
           {"type", "Opaque"},
           {"stringData",
-           {{"user", "postgres"},
+           {{"user", role},
             {"password", password},
             {"host", Host(cluster, cluster.name)},
             {"port", port},
-            {"dbname", "postgres"},
-            {"uri", "postgresql://postgres:" + escaped + "@" + hosts + "/postgres"},
-            {"jdbc-uri",
-             "jdbc:postgresql://" + hosts + "/postgres?user=postgres&password=" + escaped}}}};
+            {"dbname", role},
+            {"uri", "postgresql://" + role + ":" + escaped + "@" + hosts + "/" + role},
+            {"jdbc-uri", "jdbc:postgresql://" + hosts + "/" + role + "?user=" + role +
+                             "&password=" + escaped}}}};
+}
+
+}  // namespace
+
+Json SuperuserSecret(const api::Cluster& cluster, const std::string& password) {
+  return LoginSecret(cluster, SecretName(cluster), "postgres", password);
+}
+
+Json AppSecret(const api::Cluster& cluster, const std::string& password) {
+  return LoginSecret(cluster, AppSecretName(cluster), "app", password);
 }
 
 std::map<std::string, Json> Services(const api::Cluster& cluster) {

@@ -169,6 +169,10 @@ Json WriterPod(const api::Cluster& cluster, const Identity& identity, int ordina
                  {"--listen=" + Listen(kSqlPort), "--admin-listen=" + Listen(kAdminPort),
                   "--http-listen=" + Listen(kHttpPort), "--superuser=postgres",
                   "--superuser-password-file=/etc/borealis/superuser/password"});
+  if (identity.app_database) {
+    command.insert(command.end(), {"--initial-database=app", "--initial-owner=app",
+                                   "--initial-owner-password-file=/etc/borealis/app/password"});
+  }
   if (cluster.chaos_enabled) command.push_back("--chaos-enabled");
 
   Json container = {
@@ -197,6 +201,15 @@ Json WriterPod(const api::Cluster& cluster, const Identity& identity, int ordina
                      {{"secretName", SecretName(cluster)},
                       {"items", Json::array({{{"key", "password"}, {"path", "password"}}})}}}},
                    {{"name", "tmp"}, {"emptyDir", Json::object()}}});
+  if (identity.app_database) {
+    spec["containers"][0]["volumeMounts"].push_back(
+        {{"name", "app"}, {"mountPath", "/etc/borealis/app"}, {"readOnly", true}});
+    spec["volumes"].push_back(
+        {{"name", "app"},
+         {"secret",
+          {{"secretName", AppSecretName(cluster)},
+           {"items", Json::array({{{"key", "password"}, {"path", "password"}}})}}}});
+  }
   // Preferred, not required: with its zone gone a writer runs elsewhere.
   spec["affinity"] = {{"podAntiAffinity", Apart(cluster, "writer")}};
   if (!zone.empty()) {

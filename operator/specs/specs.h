@@ -60,6 +60,8 @@ struct Identity {
   // Who began the group, as they were: flags of pods that must not change when members do.
   std::vector<Member> founders;
   uint64_t last_id = 0;  // the highest that was ever given
+  // The cluster began with the database `app` and its owner. Those of release 0.1 did not.
+  bool app_database = false;
 };
 
 // Replacing a member goes through these states, each written before what follows from it:
@@ -97,6 +99,7 @@ std::vector<uint64_t> ChooseLeaving(const Identity& identity, int members,
 
 std::string IdentityName(const api::Cluster& cluster);
 std::string SecretName(const api::Cluster& cluster);
+std::string AppSecretName(const api::Cluster& cluster);
 std::string HeadlessName(const api::Cluster& cluster);
 std::string WriterName(const api::Cluster& cluster, int ordinal);
 std::string DiskName(const Member& member);
@@ -112,6 +115,8 @@ Json IdentityConfigMap(const api::Cluster& cluster, const Identity& identity);
 Result<Identity> ParseIdentity(const Json& config_map);
 
 Json SuperuserSecret(const api::Cluster& cluster, const std::string& password);
+// Returns the Secret of the role `app`, which owns the database `app`; its keys are the same.
+Json AppSecret(const api::Cluster& cluster, const std::string& password);
 // All Services, by name: cluster, headless, one for each writer.
 std::map<std::string, Json> Services(const api::Cluster& cluster);
 // Of the members and of the writers: one at a time may be evicted.

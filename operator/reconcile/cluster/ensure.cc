@@ -189,6 +189,7 @@ Outcome NewIdentity(Run& run) {
   identity.cluster_id = NewUuid(run.context.random);
   identity.members = identity.founders = specs::PlanMembers(run.cluster, *zones);
   identity.last_id = identity.members.size();
+  identity.app_database = true;
   auto made =
       run.context.api.Create(kube::ConfigMaps(), specs::IdentityConfigMap(run.cluster, identity));
   if (!made.ok()) return Outcome::Retry(made.status());
@@ -313,10 +314,20 @@ namespace {
 constexpr int64_t kSecretAgeSeconds = 300;
 constexpr int64_t kSecretAgeTroubledSeconds = 5;
 
+// Describes a Secret with the connection details of one role.
+struct LoginSecret {
+  std::string name;
+  Json (*build)(const api::Cluster& cluster, const std::string& password);
+  std::string& password;     // as last seen
+  const char* owner;         // for messages
+  const char* new_password;  // what the user has to know when the password was lost
+};
+
 // Makes the Secret, or what differs in it.
-Status MakeSecret(Run& run, const Result<Json>& found) {
+Status MakeSecret(Run& run, const LoginSecret& secret) {
   kube::Api& api = run.context.api;
-  std::string& password = run.memory.password;
+  const auto found = api.Get(kube::Secrets(), run.cluster.ns, secret.name);
+  std::string& password = secret.password;
   if (found.code() == Code::kNotFound) {
     // A writer that has served had one, whoever was the operator then.
     const bool again = !run.memory.secret_checked.empty() ||
@@ -326,14 +337,13 @@ Status MakeSecret(Run& run, const Result<Json>& found) {
                        });
     const bool is_new = password.empty();
     if (is_new) password = NewPassword(run.context.random);
-    const Status made =
-        api.Create(kube::Secrets(), specs::SuperuserSecret(run.cluster, password)).status();
-    if (!made.ok()) return Made(run, "the Secret " + specs::SecretName(run.cluster), made);
+    const Status made = api.Create(kube::Secrets(), secret.build(run.cluster, password)).status();
+    if (!made.ok()) return Made(run, "the Secret " + secret.name, made);
     if (again) {
       run.Event(
           "Warning", "SecretRecreated",
-          "the Secret " + specs::SecretName(run.cluster) + " was gone" +
-              (is_new ? ", and has a new password, which writers take within two minutes" : ""));
+          "the Secret " + secret.name + " was gone" +
+              (is_new ? ", and has a new password, " + std::string(secret.new_password) : ""));
     }
     return Status::Ok();
   }
@@ -347,11 +357,11 @@ Status MakeSecret(Run& run, const Result<Json>& found) {
   const auto kept = kube::DecodeBase64(kube::TextAt(*found, {"data", "password"}));
   if (!kept.ok() || kept->empty()) {
     run.WaitFor("a password in the Secret " + kube::Name(*found),
-                "put the superuser's password into it");
+                std::string("put ") + secret.owner + "'s password into it");
     return Status::Ok();
   }
   password = *kept;
-  const Json wanted = specs::SuperuserSecret(run.cluster, password);
+  const Json wanted = secret.build(run.cluster, password);
   bool same = true;
   for (const auto& [key, value] : wanted["stringData"].items()) {
     const auto has = kube::DecodeBase64(kube::TextAt(*found, {"data", key.c_str()}));
@@ -385,9 +395,14 @@ Outcome EnsureSecret(Run& run) {
     return Outcome::Complete();
   }
   const size_t waiting = run.waiting.size();
-  const auto found =
-      run.context.api.Get(kube::Secrets(), run.cluster.ns, specs::SecretName(run.cluster));
-  const Status status = MakeSecret(run, found);
+  Status status =
+      MakeSecret(run, {specs::SecretName(run.cluster), specs::SuperuserSecret, run.memory.password,
+                       "the superuser", "which writers take within two minutes"});
+  if (status.ok() && run.identity.app_database) {
+    status = MakeSecret(
+        run, {specs::AppSecretName(run.cluster), specs::AppSecret, run.memory.app_password,
+              "the role app", "which takes effect with ALTER ROLE app PASSWORD"});
+  }
   if (!status.ok()) return Outcome::Retry(status);
   if (run.waiting.size() > waiting) return Outcome::Complete();  // looked at again in the next run
   run.memory.secret_checked = made_for;

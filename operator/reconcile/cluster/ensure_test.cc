@@ -27,7 +27,7 @@ class OwnershipTest : public ClusterTest {
 TEST_F(OwnershipTest, FollowsTheDeletionPolicyAlsoWhilePaused) {
   Spec({{"deletionPolicy", "Delete"}});
   Healthy();
-  ASSERT_EQ(Owned(), 8) << "six volumes, the identity and the Secret";
+  ASSERT_EQ(Owned(), 9) << "six volumes, the identity and two Secrets";
   EXPECT_EQ(Policy(), "Delete");
   Spec({{"paused", true}});
   Settle();
@@ -38,7 +38,7 @@ TEST_F(OwnershipTest, FollowsTheDeletionPolicyAlsoWhilePaused) {
   EXPECT_EQ(Waiting(), "spec.paused is true: nothing is changed");
   Spec({{"deletionPolicy", "Delete"}});
   Settle();
-  EXPECT_EQ(Owned(), 8);
+  EXPECT_EQ(Owned(), 9);
 }
 
 // Somebody who is about to delete a broken cluster must be able to keep its volumes.
@@ -101,7 +101,7 @@ TEST_F(OwnershipTest, AFormerClustersIdentityIsLeftToTheGarbageCollector) {
   AllUp();
   Settle();
   EXPECT_EQ(kube::TextAt(Status(), {"summary"}), "ready");
-  EXPECT_EQ(Owned(), 8);
+  EXPECT_EQ(Owned(), 9);
 }
 
 class SecretTest : public OwnershipTest {
@@ -127,6 +127,26 @@ TEST_F(SecretTest, ASecretThatWasLostIsToldOfAlsoByANewOperator) {
   fresh.Reconcile("ns", "shop");
   EXPECT_NE(Secret()["data"]["password"], before);
   EXPECT_NE(Events("SecretRecreated").find("a new password"), std::string::npos);
+}
+
+TEST_F(SecretTest, ANewClusterHasAnOwnerForTheDatabaseApp) {
+  Healthy();
+  const Json app = *api_.Get(kube::Secrets(), "ns", "shop-app");
+  EXPECT_EQ(*kube::DecodeBase64(kube::TextAt(app, {"data", "dbname"})), "app");
+  EXPECT_NE(app["data"]["password"], Secret()["data"]["password"]);
+  const std::string pod = api_.Get(kube::Pods(), "ns", "shop-w-0")->dump();
+  EXPECT_NE(pod.find("--initial-database=app"), std::string::npos);
+}
+
+TEST_F(SecretTest, AClusterOfRelease01GetsNoSecretForARoleThatItLacks) {
+  Healthy();
+  const Json old = {{"data", {{"appDatabase", nullptr}}}};
+  ASSERT_TRUE(api_.Patch(kube::ConfigMaps(), "ns", "shop-identity", old, {}).ok());
+  ASSERT_TRUE(api_.Delete(kube::Secrets(), "ns", "shop-app", {}).ok());
+  ClusterReconciler fresh(
+      Context{api_, reader_, nodes_, events_, world_.clock(), random_, {"s", "w", "c"}, {}});
+  fresh.Reconcile("ns", "shop");
+  EXPECT_EQ(api_.Get(kube::Secrets(), "ns", "shop-app").code(), Code::kNotFound);
 }
 
 TEST_F(SecretTest, AnotherOwnersSecretIsNotTouched) {

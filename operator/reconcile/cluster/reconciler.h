@@ -43,7 +43,8 @@ class ClusterReconciler {
     int64_t stands_since = 0;                // nobody can come back, and not accounted for yet
     std::string secret_checked;              // what the Secret was last made for
     int64_t secret_checked_at = 0;
-    std::string password;     // as last seen: a Secret that is deleted comes back with the same
+    std::string password;  // as last seen: a Secret that is deleted comes back with the same
+    std::string app_password;
     int64_t writer_rank = 0;  // the highest that a writer's pod had
   };
 
