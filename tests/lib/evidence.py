@@ -1,4 +1,4 @@
-"""Tables of recorded measurements in docs/evidence: a line a run, counted only for the code that it tested."""
+"""Tables of recorded measurements in the user's state folder: a line a run, counted only for the code that it tested."""
 import contextlib
 import os
 import pathlib
@@ -7,6 +7,7 @@ import subprocess
 import time
 
 ROOT = pathlib.Path(os.environ["BOREALIS_ROOT"])
+RECORDS = pathlib.Path(os.environ.get("XDG_STATE_HOME") or pathlib.Path.home() / ".local/state", "borealis/soak")
 MEMBERS = ("common", "proto", "storage-node")
 DATA_PLANE = (*MEMBERS, "writer-node", "chaos")
 # Table -> the folders whose change makes its lines stale, or the module from whose links they follow.
@@ -50,7 +51,9 @@ class Record:
 
     def __init__(self, name):
         code = linked_by(TESTED[name]) if isinstance(TESTED[name], str) else TESTED[name]
-        self.file, self.commit = ROOT / "docs/evidence" / name, tested_commit(code)
+        self.file, self.commit = RECORDS / name, tested_commit(code)
+        RECORDS.mkdir(parents=True, exist_ok=True)
+        self.file.touch()
 
     def lines(self, any_commit=False):
         """The cells of this commit's lines, or of all, without the first three."""

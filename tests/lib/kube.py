@@ -51,7 +51,7 @@ class Cluster:
 
     def apply(self, manifest):
         text = manifest if isinstance(manifest, str) else json.dumps(manifest)
-        return self.kubectl("-n", NAMESPACE, "apply", "-f", "-", input=text)
+        return self.kubectl("-n", NAMESPACE, "apply", "--validate=strict", "-f", "-", input=text)
 
     def mmc(self, name="shop"):
         return self.get("mmc", name)

@@ -118,7 +118,7 @@ class Bank:
     SPARE_SECONDS = 900
 
     def __init__(self, cluster, seconds, clients=16, faults="", writers=None, prefix="bank"):
-        self.seconds = seconds
+        self.seconds, self.marks = seconds, []
         self.scratch = tempfile.mkdtemp(prefix="borealis-bank-", dir=os.environ.get("BOREALIS_SCRATCH"))
         targets = ",".join(f"writer-{n}=127.0.0.1:{cluster.writer_port(n)}" for n in writers or cluster.writers)
         self.result = pathlib.Path(self.scratch, "result.json")
@@ -143,6 +143,16 @@ class Bank:
 
     def sleep_until(self, second):
         time.sleep(max(0.0, self.started + second - time.monotonic()))
+
+    def mark(self):
+        """Notes that a fault is made now, for gaps_after_marks()."""
+        self.marks.append((time.monotonic() - self.started) * 1000)
+
+    def gaps_after_marks(self, report):
+        """Returns, for each mark, the longest gap in writes that ended between it and the next, in ms."""
+        ends = [(gap["atMs"] + gap["ms"], gap["ms"]) for gap in report["gaps"]]
+        return [max((ms for end, ms in ends if mark <= end < following), default=0)
+                for mark, following in zip(self.marks, [*self.marks[1:], float("inf")])]
 
     def report(self, more=3):
         """Call it when all is broken that is to be broken: the load goes on for MORE seconds at least, and ends."""
