@@ -60,6 +60,10 @@ FromPtr Binder::TableFrom(const catalog::TablePtr& table, const std::string& ali
                              {column.type_oid, column.typmod}});
   }
   NoteTable(table);
+  RelationRead& read = reads_.emplace_back();
+  read.table = table;
+  read.role = check_as_;
+  for (const BoundColumn& column : from->columns) read.column_ids.push_back(column.id);
   if (scope != nullptr) {
     parser::Alias a;
     a.name = alias;
@@ -108,6 +112,7 @@ FromPtr Binder::BindFromTable(const parser::FromTable& item, Scope* scope, Query
   }
   auto table = RequireTable(item.table);
   FromPtr from = TableFrom(table, item.alias.name, nullptr, query);
+  reads_.back().in_from = true;
   AddRelation(from.get(), item.alias, scope, query, item.location);
   return from;
 }

@@ -1,17 +1,24 @@
 #include "writer-node/binder/binder.h"
 
+#include <algorithm>
+
 #include "writer-node/binder/binder_impl.h"
 #include "writer-node/binder/guard.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
 
-std::vector<std::string> EffectivePath(const std::vector<std::string>& path) {
+std::vector<std::string> EffectivePath(const std::vector<std::string>& search_path,
+                                       const std::string& temp_schema) {
+  const auto named = [&](const std::string& schema) {
+    return std::find(search_path.begin(), search_path.end(), schema) != search_path.end();
+  };
   std::vector<std::string> out;
-  bool named = false;
-  for (const std::string& schema : path) named |= schema == "pg_catalog";
-  if (!named) out.push_back("pg_catalog");
-  out.insert(out.end(), path.begin(), path.end());
+  if (!temp_schema.empty() && !named("pg_temp") && !named(temp_schema)) out.push_back(temp_schema);
+  if (!named("pg_catalog")) out.push_back("pg_catalog");
+  for (const std::string& schema : search_path) {
+    out.push_back(schema == "pg_temp" && !temp_schema.empty() ? temp_schema : schema);
+  }
   return out;
 }
 
@@ -67,6 +74,25 @@ const char* ClauseName(Clause clause) {
       return "aggregate functions";
     case Clause::kExecute:
       return "EXECUTE parameters";
+    case Clause::kIndex:
+      return "index expressions";
+    case Clause::kIndexPredicate:
+      return "index predicates";
+    case Clause::kGenerated:
+      return "column generation expressions";
+    case Clause::kDomainCheck:
+      return "check constraints";
+    case Clause::kAlterUsing:
+      return "transform expressions";
+    case Clause::kCopyWhere:
+      return "COPY FROM WHERE conditions";
+    case Clause::kMergeWhen:
+      return "MERGE WHEN conditions";
+    case Clause::kWindowDefinition:
+    case Clause::kWindowFrame:
+      return "window definitions";
+    case Clause::kWindowArgs:
+      return "window functions";
   }
   return "";
 }
@@ -74,7 +100,7 @@ const char* ClauseName(Clause clause) {
 Binder::Binder(const BindOptions& options)
     : options_(options),
       catalog_(*options.catalog),
-      path_(EffectivePath(options.search_path)),
+      path_(EffectivePath(options.search_path, options.temp_schema)),
       out_(std::make_unique<Statement>()),
       typer_([this](uint32_t param, sql::TypeOid type) -> sql::SqlStatus {
         if (param_types_.size() <= param) param_types_.resize(param + 1, sql::oid::kUnknown);
@@ -89,6 +115,41 @@ Binder::Binder(const BindOptions& options)
     param_types_.push_back(type == 0 ? sql::oid::kUnknown : type);
   }
   out_->search_path = options.search_path;
+  out_->catalog = options.catalog;
+}
+
+void Binder::NoteType(sql::TypeOid type, int location) {
+  if (type < catalog::kFirstUserOid) return;
+  if (std::find(out_->types.begin(), out_->types.end(), type) == out_->types.end()) {
+    out_->types.push_back(type);
+  }
+  if (location >= 0 && view_depth_ == 0) named_types_[location] = type;
+}
+
+sql::TypeOid Binder::PinnedType(int location) const {
+  const auto found = pinned_types_.find(location);
+  return found == pinned_types_.end() ? 0 : found->second;
+}
+
+Scope* Binder::BindWith(const std::vector<parser::CommonTable>& with, Scope* outer) {
+  Scope& scope = with_scopes_.emplace_back(outer);
+  scope.ctes = &with_lists_.emplace_back();
+  for (const parser::CommonTable& table : with) scope.ctes->push_back({&table, 0});
+  scope.cte_limit = with.size();
+  return &scope;
+}
+
+void Binder::NoteReads() {
+  if (reads_.empty()) return;
+  std::set<int> used;
+  CollectColumns(out_.get(), &used);
+  for (const RelationRead& read : reads_) {
+    RequiredPrivilege needed{read.table->oid, read.role, kNeedsSelect};
+    for (size_t i = 0; i < read.column_ids.size(); ++i) {
+      if (used.count(read.column_ids[i]) > 0) needed.columns.push_back(read.table->columns[i].id);
+    }
+    if (read.in_from || !needed.columns.empty()) out_->privileges.push_back(std::move(needed));
+  }
 }
 
 void Binder::BindStatement(const parser::Statement& statement) {
@@ -114,6 +175,7 @@ std::unique_ptr<Statement> Binder::Finish() {
   for (sql::TypeOid type : param_types_) {
     out_->param_types.push_back({type == sql::oid::kUnknown ? sql::oid::kText : type, -1});
   }
+  NoteReads();
   out_->calls_volatile = volatile_calls_ > 0;
   return std::move(out_);
 }

@@ -29,6 +29,9 @@ struct BindOptions {
   std::vector<uint32_t> param_types;
   // The text given to Parse, for error positions (a statement's locations are offsets in it).
   std::string_view text;
+  // The current role, and the name of the session's temporary schema ("": it has none).
+  catalog::Oid role = catalog::kBootstrapRoleOid;
+  std::string temp_schema = {};
 };
 
 // SELECT, VALUES, INSERT, UPDATE, DELETE. Parameters that nothing gives a type get text.

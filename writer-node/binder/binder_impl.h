@@ -4,6 +4,7 @@
 // turn them into SqlStatus with a character position; none leaves the module.
 #pragma once
 
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -53,6 +54,16 @@ enum class Clause : uint8_t {
   kFilter,
   kAggregateArgs,
   kExecute,
+  kIndex,
+  kIndexPredicate,
+  kGenerated,
+  kDomainCheck,
+  kAlterUsing,
+  kCopyWhere,
+  kMergeWhen,
+  kWindowDefinition,
+  kWindowFrame,
+  kWindowArgs,
 };
 const char* ClauseName(Clause clause);
 
@@ -103,7 +114,17 @@ struct ColumnOrigin {
 };
 
 // The schemas in which names are looked for: pg_catalog first unless it is named.
-std::vector<std::string> EffectivePath(const std::vector<std::string>& search_path);
+// The temporary schema comes before that, unless it is named (as pg_temp).
+std::vector<std::string> EffectivePath(const std::vector<std::string>& search_path,
+                                       const std::string& temp_schema = "");
+
+// A table or view whose columns a statement can read.
+struct RelationRead {
+  catalog::TablePtr table;
+  catalog::Oid role = 0;
+  std::vector<int> column_ids;  // parallel to the table's columns
+  bool in_from = false;         // false: a target, which needs SELECT only if a column is read
+};
 
 class Binder {
  public:
@@ -246,7 +267,17 @@ class Binder {
   int NewColumn(const Query* owner, std::string text);
   void NoteTable(const catalog::TablePtr& table);
 
-  const BindOptions& options_;
+  // Binds a WITH list, which may be empty. Returns the scope that shows it; the binder owns that.
+  Scope* BindWith(const std::vector<parser::CommonTable>& with, Scope* outer);
+  // Records that the statement depends on a type, which it names at `location` (-1: nowhere).
+  void NoteType(sql::TypeOid type, int location = -1);
+  // Returns the user type that the name at `location` meant when the view that is being expanded
+  // was defined, or 0.
+  sql::TypeOid PinnedType(int location) const;
+  // Adds the SELECT privileges for `reads_` to the statement.
+  void NoteReads();
+
+  BindOptions options_;  // within a view, search_path is the view's
   const catalog::CatalogSnapshot& catalog_;
   std::vector<std::string> path_;  // effective
   std::unique_ptr<Statement> out_;
@@ -255,6 +286,13 @@ class Binder {
   std::map<int, std::vector<sql::TableFunctionColumn>> fields_;
   std::vector<sql::TypeOid> param_types_;
   int volatile_calls_ = 0;
+  std::vector<RelationRead> reads_;
+  catalog::Oid check_as_ = 0;  // the owner of the view that is being expanded
+  int view_depth_ = 0;
+  std::map<int, sql::TypeOid> named_types_;  // by location
+  std::map<int, sql::TypeOid> pinned_types_;
+  std::list<Scope> with_scopes_;
+  std::list<std::vector<CteEntry>> with_lists_;
   sql::ScopedParamTyper typer_;
 };
 

@@ -18,6 +18,7 @@
 
 #include "writer-node/binder/bound_dml.h"
 #include "writer-node/binder/bound_query.h"
+#include "writer-node/binder/privileges.h"
 
 namespace borealis::binder {
 
@@ -28,18 +29,24 @@ struct NamedObject {
   uint32_t oid = 0;
 };
 
-// SELECT, INSERT, UPDATE or DELETE: exactly one of the four is there.
+struct BoundModify;
+
+// A query, or a statement that changes rows.
 struct Statement {
   QueryPtr select;
   std::unique_ptr<BoundInsert> insert;
   std::unique_ptr<BoundUpdate> update;
   std::unique_ptr<BoundDelete> remove;
+  std::shared_ptr<BoundModify> modify;
   std::vector<Subquery> subqueries;
   std::vector<sql::Type> param_types;  // $1..$n
   int next_column_id = 0;              // ids below are taken
   std::vector<std::string> search_path;
   bool calls_volatile = false;  // a function that must not run twice
   std::vector<NamedObject> names;
+  catalog::SnapshotPtr catalog;  // what it was bound against
+  std::vector<RequiredPrivilege> privileges;
+  std::vector<sql::TypeOid> types;  // the user-defined types that it names
   // Every stored table it names, and those of foreign keys that its changes must look at.
   std::vector<catalog::TablePtr> tables;
   TableId changed;                                  // 0: none

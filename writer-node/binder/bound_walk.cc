@@ -52,6 +52,14 @@ void CollectColumns(const Statement& statement, Query* query, std::set<int>* out
   ForEachExpr(query, [&](ExprPtr* expr) { CollectColumns(statement, **expr, out); });
 }
 
+void CollectColumns(Statement* statement, std::set<int>* out) {
+  const auto read = [&](ExprPtr* e) {
+    if (*e != nullptr) CollectColumns(*statement, **e, out);
+  };
+  if (statement->select != nullptr) ForEachExpr(statement->select.get(), read);
+  for (Subquery& subquery : statement->subqueries) ForEachExpr(subquery.query.get(), read);
+}
+
 void DefinedColumns(const From& from, std::set<int>* out) {
   for (const BoundColumn& column : from.columns) out->insert(column.id);
   if (from.left != nullptr) DefinedColumns(*from.left, out);

@@ -21,6 +21,7 @@ ExecState::~ExecState() = default;
 
 void ExecState::ResetForTurn() {
   for (auto& subplan : subplans_) subplan = nullptr;
+  changes = nullptr;
   memory_used_ = 0;
   rows_affected = 0;
 }

@@ -27,6 +27,8 @@ class Operator {
 };
 using OperatorPtr = std::unique_ptr<Operator>;
 
+class StatementChanges;
+
 class ExecState : public sql::SubplanRunner {
  public:
   ExecState(const planner::Plan& plan, const ExecContext& context);
@@ -41,6 +43,8 @@ class ExecState : public sql::SubplanRunner {
   bool certify_reads = false;
   // The point get whose keys were locked before it is opened: they are in the access list already.
   const planner::PlanNode* locked_target = nullptr;
+  // The changes of rows that this turn has collected. Shared, so that the type may be incomplete.
+  std::shared_ptr<StatementChanges> changes;
 
   // Before the plan runs again on another snapshot: forgets what the sub-selects answered, and the
   // memory. The operators of the turn before are gone.

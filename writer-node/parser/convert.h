@@ -131,6 +131,10 @@ class Converter {
   StatementPtr ConvertAlterRole(const ::AlterRoleStmt* node);
   StatementPtr ConvertDropRole(const ::DropRoleStmt* node);
 
+  // The INTO clause of a SELECT INTO, which Convert passes to ConvertDdl as a T_SelectStmt.
+  // ConvertSelect skips this clause and refuses any other.
+  const ::IntoClause* select_into = nullptr;
+
  private:
   int depth_ = 0;
 };

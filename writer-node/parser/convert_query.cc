@@ -3,10 +3,11 @@
 namespace borealis::parser {
 
 RelationName ConvertRelation(const ::RangeVar* node) {
-  if (node->relpersistence == RELPERSISTENCE_TEMP) {
-    Unsupported("a temporary table", node->location);
-  }
-  return {Text(node->catalogname), Text(node->schemaname), Text(node->relname), node->location};
+  RelationName out{Text(node->catalogname), Text(node->schemaname), Text(node->relname),
+                   node->location};
+  out.temporary = node->relpersistence == RELPERSISTENCE_TEMP;
+  out.unlogged = node->relpersistence == RELPERSISTENCE_UNLOGGED;
+  return out;
 }
 
 Alias ConvertAlias(const ::Alias* node) {
@@ -101,7 +102,9 @@ SelectPtr Converter::ConvertSelect(const ::SelectStmt* node) {
 }
 
 void Converter::ConvertPlainSelect(const ::SelectStmt* node, SelectStmt* out) {
-  if (node->intoClause != nullptr) Unsupported("SELECT INTO");
+  if (node->intoClause != nullptr && node->intoClause != select_into) {
+    Fail("42601", "SELECT ... INTO is not allowed here", node->intoClause->rel->location);
+  }
   if (node->windowClause != nullptr) Unsupported("the WINDOW clause");
   ForEach<::List>(node->valuesLists,
                   [&](const ::List* row) { out->values.push_back(Expressions(row)); });
@@ -202,7 +205,12 @@ FromPtr Converter::ConvertJoin(const ::JoinExpr* node) {
 
 StatementPtr Converter::Convert(const ::Node* node) {
   Enter enter(this);
-  if (Tag(node) == T_SelectStmt) return ConvertSelect(As<::SelectStmt>(node));
+  if (Tag(node) == T_SelectStmt) {
+    const ::SelectStmt* first = As<::SelectStmt>(node);
+    while (first->op != SETOP_NONE) first = first->larg;
+    if (first->intoClause == nullptr) return ConvertSelect(As<::SelectStmt>(node));
+    select_into = first->intoClause;
+  }
   if (StatementPtr dml = ConvertDml(node)) return dml;
   if (StatementPtr ddl = ConvertDdl(node)) return ddl;
   return ConvertUtility(node);

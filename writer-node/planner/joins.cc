@@ -82,6 +82,7 @@ Rel Planner::PlanItem(const binder::From& from, std::vector<Conjunct*> own,
                       const SortRequest* sort) {
   switch (from.kind) {
     case binder::FromKind::kTable:
+      plan_->reads_virtual_tables |= from.table->is_virtual;
       return PlanTable(from, std::move(own), sort);
     case binder::FromKind::kSubquery: {
       Rel rel = PlanQuery(*from.query, false);

@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "writer-node/binder/privileges.h"
 #include "writer-node/planner/plan_dml.h"
 #include "writer-node/planner/plan_node.h"
 #include "writer-node/planner/plan_scan.h"
@@ -189,6 +190,11 @@ struct NameDependency {
 };
 
 enum class CommandKind : uint8_t { kSelect, kInsert, kUpdate, kDelete };
+// Returns "SELECT", "INSERT" and so on.
+inline const char* CommandName(CommandKind command) {
+  constexpr const char* kNames[] = {"SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"};
+  return kNames[static_cast<size_t>(command)];
+}
 
 struct Plan {
   CommandKind command = CommandKind::kSelect;
@@ -205,13 +211,19 @@ struct Plan {
   // statement has no range to certify. With one DML node above: the fast auto-commit path.
   bool point_access_only = false;
   bool calls_volatile = false;
+  bool reads_virtual_tables = false;
   // Stored tables it was made for: if any is now defined otherwise, or gone, plan again. (The same
   // schema version is not enough: DDL that was rolled back had taken it as well.)
   std::vector<catalog::TablePtr> dependencies;
   // Those of them that have rows which it reads, locks or changes. The others are there for their
   // foreign keys.
   std::vector<catalog::TablePtr> accessed;
-  std::vector<NameDependency> names;  // plan again when one is something else
+  std::vector<binder::RequiredPrivilege> privileges;  // to check at each execution
+  // User-defined types that it names or that its columns have: plan again when one changes.
+  std::vector<sql::TypeOid> types;
+  catalog::SnapshotPtr types_catalog;  // where they were looked up; null if there are none
+  bool modifying_ctes = false;         // WITH has an INSERT, UPDATE or DELETE
+  std::vector<NameDependency> names;   // plan again when one is something else
   // The foreign keys to the changed table. Their tables are among the dependencies, but one more or
   // less shows nowhere else: the definition of the changed table says nothing of them.
   TableId changed;
