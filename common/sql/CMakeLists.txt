@@ -3,5 +3,17 @@
 borealis_module(sql
   DEPS base
   PRIVATE_EXTERNAL re2 openssl cctz icu
+  NO_UNITY functions_system.cc
   TEST_DEPS testing)
 borealis_fuzzer(sql_codec_fuzz SOURCES codec_fuzz.cc DEPS sql)
+
+# The table of the entry points that register types and functions (registry.h).
+file(GLOB_RECURSE family_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+list(FILTER family_sources EXCLUDE REGEX "_(test|bench|fuzz)\\.cc$")
+set(families ${CMAKE_CURRENT_BINARY_DIR}/families.cc)
+add_custom_command(
+  OUTPUT ${families}
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/generate_families.py ${families}
+          ${family_sources}
+  DEPENDS generate_families.py ${family_sources})
+target_sources(borealis_sql PRIVATE ${families})

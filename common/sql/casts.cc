@@ -1,8 +1,8 @@
 // pg_cast: which conversions there are, in which contexts, and how each is done.
 #include <cmath>
-#include <map>
 
 #include "common/sql/functions_internal.h"
+#include "common/sql/types/core_types.h"
 
 namespace borealis::sql {
 namespace {
@@ -37,6 +37,9 @@ SqlStatus IntToInt(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   // oid -> int4 keeps the bits.
   if (to == kInt4 && from != kInt2 && from != kInt8)
     v = static_cast<int32_t>(static_cast<uint32_t>(v));
+  if (from == kInt8 && to != kInt2 && to != kInt4 && (v < 0 || v > UINT32_MAX)) {
+    return SqlStatus("22003", "OID out of range");
+  }
   return PutRanged(to, v, out);
 }
 SqlStatus IntToDouble(CallInfo& call, const Datum* a, size_t n, Datum* out) {
@@ -91,7 +94,41 @@ SqlStatus TrimBlanks(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return {};
 }
 SqlStatus TruncateName(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::String(ClipUtf8(a[0].string_value(), call.function.result == kChar ? 1 : 63));
+  const bool padded = call.function.args[0] == kBpchar && call.function.result == kName;
+  const std::string_view text = padded ? TrimPadding(a[0].string_value()) : a[0].string_value();
+  SQL_ASSIGN_OR_RETURN(*out, TextInput({call.function.result, -1}, text));
+  return {};
+}
+SqlStatus ByteToText(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  *out = Datum::String(ToText({kChar, -1}, a[0]));
+  return {};
+}
+SqlStatus ByteToInt(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  *out = Datum::Int(a[0].string_value().empty() ? 0 : static_cast<int8_t>(a[0].string_value()[0]));
+  return {};
+}
+SqlStatus IntToByte(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  if (a[0].int_value() < INT8_MIN || a[0].int_value() > INT8_MAX) return OutOfRange(kChar);
+  const auto byte = static_cast<char>(a[0].int_value());
+  *out = Datum::String({&byte, byte == 0 ? 0u : 1u});
+  return {};
+}
+SqlStatus BoolToText(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  *out = Datum::String(a[0].bool_value() ? "true" : "false");
+  return {};
+}
+SqlStatus BoolToInt(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  *out = Datum::Int(a[0].bool_value() ? 1 : 0);
+  return {};
+}
+SqlStatus IntToBool(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  *out = Datum::Bool(a[0].int_value() != 0);
+  return {};
+}
+SqlStatus VectorToArray(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  const ArrayValue& vector = a[0].array_value();
+  const auto length = static_cast<int32_t>(vector.elements.size());
+  *out = Datum::Array(vector.element, vector.elements, {ArrayDimension{length, 0}});
   return {};
 }
 SqlStatus DateAsTimestamp(CallInfo& call, const Datum* a, size_t n, Datum* out) {
@@ -119,177 +156,143 @@ struct Planned {
   TypeOid from, to;
   CastContext context;
   FunctionBody body;  // null: the same bits
-  const char* name;
 };
 
 constexpr Planned kPlanned[] = {
-    {kInt2, kInt4, kI, nullptr, ""},
-    {kInt2, kInt8, kI, nullptr, ""},
-    {kInt4, kInt8, kI, nullptr, ""},
-    {kInt4, kInt2, kA, IntToInt, "int2"},
-    {kInt8, kInt2, kA, IntToInt, "int2"},
-    {kInt8, kInt4, kA, IntToInt, "int4"},
-    {kInt2, kFloat4, kI, IntToDouble, "float4"},
-    {kInt4, kFloat4, kI, IntToDouble, "float4"},
-    {kInt8, kFloat4, kI, IntToDouble, "float4"},
-    {kInt2, kFloat8, kI, IntToDouble, "float8"},
-    {kInt4, kFloat8, kI, IntToDouble, "float8"},
-    {kInt8, kFloat8, kI, IntToDouble, "float8"},
-    {kInt2, kNumeric, kI, IntToNumeric, "numeric"},
-    {kInt4, kNumeric, kI, IntToNumeric, "numeric"},
-    {kInt8, kNumeric, kI, IntToNumeric, "numeric"},
-    {kFloat4, kFloat8, kI, nullptr, ""},
-    {kFloat8, kFloat4, kA, DoubleToFloat, "float4"},
-    {kFloat4, kInt2, kA, DoubleToInt, "int2"},
-    {kFloat4, kInt4, kA, DoubleToInt, "int4"},
-    {kFloat4, kInt8, kA, DoubleToInt, "int8"},
-    {kFloat8, kInt2, kA, DoubleToInt, "int2"},
-    {kFloat8, kInt4, kA, DoubleToInt, "int4"},
-    {kFloat8, kInt8, kA, DoubleToInt, "int8"},
-    {kFloat4, kNumeric, kA, DoubleToNumeric, "numeric"},
-    {kFloat8, kNumeric, kA, DoubleToNumeric, "numeric"},
-    {kNumeric, kInt2, kA, NumericToInt, "int2"},
-    {kNumeric, kInt4, kA, NumericToInt, "int4"},
-    {kNumeric, kInt8, kA, NumericToInt, "int8"},
-    {kNumeric, kFloat4, kI, NumericToDouble, "float4"},
-    {kNumeric, kFloat8, kI, NumericToDouble, "float8"},
-    {kInt2, kOid, kI, IntToInt, "oid"},
-    {kInt4, kOid, kI, IntToInt, "oid"},
-    {kInt8, kOid, kI, IntToInt, "oid"},
-    {kOid, kInt4, kA, IntToInt, "int4"},
-    {kOid, kInt8, kA, nullptr, ""},
-    {kText, kRegclass, kI, TextToRegclass, "regclass"},
-    {kVarchar, kRegclass, kI, TextToRegclass, "regclass"},
-    {kText, kVarchar, kI, nullptr, ""},
-    {kVarchar, kText, kI, nullptr, ""},
-    {kText, kBpchar, kI, nullptr, ""},
-    {kVarchar, kBpchar, kI, nullptr, ""},
-    {kBpchar, kText, kI, TrimBlanks, "text"},
-    {kBpchar, kVarchar, kI, TrimBlanks, "text"},
-    {kName, kText, kI, nullptr, ""},
-    {kName, kVarchar, kA, nullptr, ""},
-    {kName, kBpchar, kA, nullptr, ""},
-    {kText, kName, kI, TruncateName, "name"},
-    {kVarchar, kName, kI, TruncateName, "name"},
-    {kBpchar, kName, kI, TruncateName, "name"},
-    {kChar, kText, kI, nullptr, ""},
-    {kText, kChar, kA, TruncateName, "char"},
-    {kVarchar, kChar, kA, TruncateName, "char"},
-    {kBpchar, kChar, kA, TruncateName, "char"},
-    {kPgNodeTree, kText, kI, nullptr, ""},
-    {kDate, kTimestamp, kI, DateAsTimestamp, "timestamp"},
-    {kDate, kTimestamptz, kI, DateAsTimestamp, "timestamptz"},
-    {kTimestamp, kTimestamptz, kI, nullptr, ""},
-    {kTimestamptz, kTimestamp, kA, nullptr, ""},
-    {kTimestamp, kDate, kA, TimestampToDate, "date"},
-    {kTimestamptz, kDate, kA, TimestampToDate, "date"},
-    {kTimestamp, kTime, kA, TimestampToTime, "time"},
-    {kTimestamptz, kTime, kA, TimestampToTime, "time"},
-    {kXid8, kXid, kE, IntToInt, "xid"},
-    {kOidVector, kOidArray, kI, nullptr, ""},
-    {kInt2Vector, kInt2Array, kI, nullptr, ""},
+    {kInt2, kInt4, kI, nullptr},
+    {kInt2, kInt8, kI, nullptr},
+    {kInt4, kInt8, kI, nullptr},
+    {kInt4, kInt2, kA, IntToInt},
+    {kInt8, kInt2, kA, IntToInt},
+    {kInt8, kInt4, kA, IntToInt},
+    {kInt2, kFloat4, kI, IntToDouble},
+    {kInt4, kFloat4, kI, IntToDouble},
+    {kInt8, kFloat4, kI, IntToDouble},
+    {kInt2, kFloat8, kI, IntToDouble},
+    {kInt4, kFloat8, kI, IntToDouble},
+    {kInt8, kFloat8, kI, IntToDouble},
+    {kInt2, kNumeric, kI, IntToNumeric},
+    {kInt4, kNumeric, kI, IntToNumeric},
+    {kInt8, kNumeric, kI, IntToNumeric},
+    {kFloat4, kFloat8, kI, nullptr},
+    {kFloat8, kFloat4, kA, DoubleToFloat},
+    {kFloat4, kInt2, kA, DoubleToInt},
+    {kFloat4, kInt4, kA, DoubleToInt},
+    {kFloat4, kInt8, kA, DoubleToInt},
+    {kFloat8, kInt2, kA, DoubleToInt},
+    {kFloat8, kInt4, kA, DoubleToInt},
+    {kFloat8, kInt8, kA, DoubleToInt},
+    {kFloat4, kNumeric, kA, DoubleToNumeric},
+    {kFloat8, kNumeric, kA, DoubleToNumeric},
+    {kNumeric, kInt2, kA, NumericToInt},
+    {kNumeric, kInt4, kA, NumericToInt},
+    {kNumeric, kInt8, kA, NumericToInt},
+    {kNumeric, kFloat4, kI, NumericToDouble},
+    {kNumeric, kFloat8, kI, NumericToDouble},
+    {kInt2, kOid, kI, IntToInt},
+    {kInt4, kOid, kI, IntToInt},
+    {kInt8, kOid, kI, IntToInt},
+    {kOid, kInt4, kA, IntToInt},
+    {kOid, kInt8, kA, nullptr},
+    {kText, kRegclass, kI, TextToRegclass},
+    {kVarchar, kRegclass, kI, TextToRegclass},
+    {kText, kVarchar, kI, nullptr},
+    {kVarchar, kText, kI, nullptr},
+    {kText, kBpchar, kI, nullptr},
+    {kVarchar, kBpchar, kI, nullptr},
+    {kBpchar, kText, kI, TrimBlanks},
+    {kBpchar, kVarchar, kI, TrimBlanks},
+    {kName, kText, kI, nullptr},
+    {kName, kVarchar, kA, nullptr},
+    {kName, kBpchar, kA, nullptr},
+    {kText, kName, kI, TruncateName},
+    {kVarchar, kName, kI, TruncateName},
+    {kBpchar, kName, kI, TruncateName},
+    {kChar, kText, kI, ByteToText},
+    {kText, kChar, kA, TruncateName},
+    {kVarchar, kChar, kA, TruncateName},
+    {kBpchar, kChar, kA, TruncateName},
+    {kPgNodeTree, kText, kI, nullptr},
+    {kDate, kTimestamp, kI, DateAsTimestamp},
+    {kDate, kTimestamptz, kI, DateAsTimestamp},
+    {kTimestamp, kTimestamptz, kI, nullptr},
+    {kTimestamptz, kTimestamp, kA, nullptr},
+    {kTimestamp, kDate, kA, TimestampToDate},
+    {kTimestamptz, kDate, kA, TimestampToDate},
+    {kTimestamp, kTime, kA, TimestampToTime},
+    {kTimestamptz, kTime, kA, TimestampToTime},
+    {kXid8, kXid, kE, IntToInt},
+    {kOidVector, kOidArray, kI, VectorToArray},
+    {kInt2Vector, kInt2Array, kI, VectorToArray},
+    {kBool, kText, kA, BoolToText},
+    {kBool, kVarchar, kA, BoolToText},
+    {kBool, kBpchar, kA, BoolToText},
+    {kBool, kInt4, kE, BoolToInt},
+    {kInt4, kBool, kE, IntToBool},
+    {kChar, kInt4, kE, ByteToInt},
+    {kInt4, kChar, kE, IntToByte},
+    {kChar, kVarchar, kA, ByteToText},
+    {kChar, kBpchar, kA, ByteToText},
+    {kRegproc, kRegprocedure, kI, nullptr},
+    {kRegprocedure, kRegproc, kI, nullptr},
+    {kRegoper, kRegoperator, kI, nullptr},
+    {kRegoperator, kRegoper, kI, nullptr},
 };
-
-struct Table {
-  std::vector<CastEntry> entries;
-  std::map<std::pair<TypeOid, TypeOid>, CastEntry> by_types;
-
-  void Put(TypeOid from, TypeOid to, CastContext context, FunctionBody body,
-           std::string_view name) {
-    CastEntry entry{from, to, context, {}};
-    entry.cast.method = body == nullptr ? CastMethod::kRelabel : CastMethod::kFunction;
-    if (body != nullptr) {
-      const TypeOid args[1] = {from};
-      entry.cast.function = FindFunction(name, args);
-      BOREALIS_CHECK(entry.cast.function != nullptr);
-    }
-    entries.push_back(entry);
-    by_types[{from, to}] = entry;
-  }
-
-  Table() {
-    for (const Planned& p : kPlanned) Put(p.from, p.to, p.context, p.body, p.name);
-    const TypeOid bool_arg[1] = {kBool};
-    Put(kBool, kText, kA, FindFunction("text", bool_arg)->body, "text");
-    Put(kBool, kVarchar, kA, FindFunction("text", bool_arg)->body, "text");
-    Put(kBool, kInt4, kE, FindFunction("int4", bool_arg)->body, "int4");
-    const TypeOid int_arg[1] = {kInt4};
-    Put(kInt4, kBool, kE, FindFunction("bool", int_arg)->body, "bool");
-    for (TypeOid reg : {kRegclass, kRegtype, kRegrole, kRegnamespace, kRegproc, kRegprocedure}) {
-      Put(kOid, reg, kI, nullptr, "");
-      Put(reg, kOid, kI, nullptr, "");
-      Put(reg, kInt8, kA, nullptr, "");
-      Put(reg, kInt4, kA, nullptr, "");
-      Put(kInt2, reg, kI, nullptr, "");
-      Put(kInt4, reg, kI, nullptr, "");
-      Put(kInt8, reg, kI, nullptr, "");
-    }
-  }
-};
-
-const Table& GetTable() {
-  static const Table* table = new Table;
-  return *table;
-}
 
 }  // namespace
 
-void AddCastFunctions(RegistryBuilder* b) {
-  std::map<std::pair<std::string_view, TypeOid>, bool> have;
-  for (const Planned& p : kPlanned) {
-    if (p.body == nullptr ||
-        !have.emplace(std::make_pair(std::string_view(p.name), p.from), true).second)
+void RegisterCoreCasts(RegistryBuilder* b) {
+  for (const Planned& cast : kPlanned) {
+    if (cast.body == nullptr) {
+      b->AddRelabel(cast.from, cast.to, cast.context);
       continue;
-    Function& f = b->Add(p.name, {p.from}, p.to, p.body);
-    if (p.body == TextToRegclass) f.volatility = Volatility::kStable;
-    if (p.body == TrimBlanks) f.result = kText;
+    }
+    Function& f = b->AddCast(cast.from, cast.to, cast.context, cast.body);
+    if (cast.body == TextToRegclass) f.volatility = Volatility::kStable;
   }
-  b->Add(
-      "text", {kBool}, kText, SQL_BODY {
-        *out = Datum::String(a[0].bool_value() ? "true" : "false");
-        return {};
-      });
-  b->Add(
-      "int4", {kBool}, kInt4, SQL_BODY {
-        *out = Datum::Int(a[0].bool_value() ? 1 : 0);
-        return {};
-      });
-  b->Add(
-      "bool", {kInt4}, kBool, SQL_BODY {
-        *out = Datum::Bool(a[0].int_value() != 0);
-        return {};
-      });
+  for (const TypeInfo& type : AllTypes()) {
+    if (!type.name.starts_with("reg")) continue;
+    b->AddRelabel(kOid, type.oid, kI);
+    b->AddRelabel(type.oid, kOid, kI);
+    b->AddRelabel(type.oid, kInt8, kA);
+    b->AddCast(type.oid, kInt4, kA, IntToInt);
+    for (TypeOid integer : {kInt2, kInt4, kInt8}) b->AddCast(integer, type.oid, kI, IntToInt);
+  }
 }
 
 Cast FindCast(TypeOid from, TypeOid to, CastContext context) {
-  if (from == to) return {CastMethod::kRelabel, nullptr};
-  const auto& by_types = GetTable().by_types;
-  const auto it = by_types.find({from, to});
-  if (it != by_types.end()) {
-    if (it->second.context > context) return {};
-    return it->second.cast;
+  return FindScalarCast({from, -1}, {to, -1}, context);
+}
+
+Cast FindScalarCast(const Type& from, const Type& to, CastContext context) {
+  if (from.oid == to.oid) return {CastMethod::kRelabel, nullptr};
+  if (const CastEntry* entry = FindCastEntry(from.oid, to.oid)) {
+    return entry->context <= context ? entry->cast : Cast{};
   }
   // Conversions through text: to a string type by assignment, from one only explicitly.
-  const TypeInfo* f = FindType(from);
-  const TypeInfo* t = FindType(to);
-  if (f == nullptr || t == nullptr || f->type_type == 'p' || t->type_type == 'p') return {};
-  if (t->category == TypeCategory::kString && context >= kA) return {CastMethod::kIo, nullptr};
-  if (f->category == TypeCategory::kString && context >= kE) return {CastMethod::kIo, nullptr};
+  const TypeInfo *source = FindType(from), *target = FindType(to);
+  if (source == nullptr || target == nullptr || target->input == nullptr) return {};
+  if ((target->category == TypeCategory::kString && context >= kA) ||
+      (source->category == TypeCategory::kString && context >= kE)) {
+    return {CastMethod::kIo, nullptr};
+  }
   return {};
 }
 
-bool CanCoerce(TypeOid from, TypeOid to, CastContext context) {
-  if (from == oid::kUnknown || from == to || to == oid::kAny) return true;
-  if (FindCast(from, to, context).method != CastMethod::kNone) return true;
-  const TypeInfo* f = FindType(from);
-  const TypeInfo* t = FindType(to);
-  if (to == oid::kInt2Vector || to == oid::kOidVector) return false;
-  return f != nullptr && t != nullptr && f->element != 0 && t->element != 0 &&
-         f->kind == DatumKind::kArray && CanCoerce(f->element, t->element, context);
+bool CanCoerce(const Type& from, const Type& to, CastContext context) {
+  if (from.oid == oid::kUnknown || from.oid == to.oid || to.oid == oid::kAny) return true;
+  const Type &source = BaseType(from), &target = BaseType(to);
+  if (FindScalarCast(source, target, context).method != CastMethod::kNone) return true;
+  if (IsRecordType(source) && IsRecordType(target)) {
+    return source.oid == oid::kRecord || target.oid == oid::kRecord;
+  }
+  return IsArrayType(source) && IsArrayType(target) && target.oid != oid::kInt2Vector &&
+         target.oid != oid::kOidVector &&
+         CanCoerce(ElementType(source), ElementType(target), context);
 }
 
-std::span<const CastEntry> AllCasts() {
-  return GetTable().entries;
+bool CanCoerce(TypeOid from, TypeOid to, CastContext context) {
+  return CanCoerce(Type{from, -1}, Type{to, -1}, context);
 }
 
 }  // namespace borealis::sql

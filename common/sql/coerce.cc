@@ -1,477 +1,254 @@
+// Converts expressions to other types.
 #include "common/sql/coerce.h"
 
 #include <algorithm>
 
-#include "common/sql/io.h"
+#include "common/sql/collation.h"
+#include "common/sql/types/core_types.h"
+#include "common/sql/user_types.h"
 
 namespace borealis::sql {
 namespace {
 
-thread_local ParamTyper current_typer;
-
-Type Plain(TypeOid type) {
-  return {type, -1};
+bool IsDomain(const Type& type) {
+  return type.definition != nullptr && type.definition->is_domain();
 }
-const Type kBoolType{oid::kBool, -1};
 
-// An input that depends on when or where it is read: now, names of relations. Left for run time.
-bool IsStableInput(TypeOid type, std::string_view text) {
-  switch (type) {
-    case oid::kRegclass:
-    case oid::kRegrole:
-    case oid::kRegnamespace:
-    case oid::kRegproc:
-      return text.find_first_not_of("0123456789") != std::string_view::npos;
-    case oid::kDate:
-    case oid::kTimestamp:
-    case oid::kTimestamptz: {
-      const size_t at = text.find_first_not_of(" \t");
-      const char c = at == std::string_view::npos ? ' ' : static_cast<char>(text[at] | 0x20);
-      return c == 'n' || c == 't' || c == 'y';
+SqlStatus CannotCast(const Type& from, const Type& to) {
+  return SqlStatus("42846", "cannot cast type " + TypeName(from) + " to " + TypeName(to));
+}
+
+// Returns a node that converts `arg`, whose collation it keeps.
+ExprPtr MakeConversion(ExprKind kind, ExprPtr arg, Type type, CastContext context) {
+  const Expr& source = *arg;
+  ExprPtr e = MakeUnary(kind, std::move(arg), std::move(type));
+  e->explicit_cast = context == CastContext::kExplicit;
+  if (IsCollatable(e->type) && (source.type.collation != nullptr || source.explicit_collation)) {
+    e->type.collation = source.type.collation;
+  }
+  e->explicit_collation = source.explicit_collation && IsCollatable(e->type);
+  e->collation_conflict = source.collation_conflict && IsCollatable(e->type);
+  return e;
+}
+
+// Makes an untyped literal a constant. The caller applies the typmod, because an explicit cast
+// truncates where input fails; only an interval is read by it, for the unit of interval '5' day.
+SqlResult<ExprPtr> CoerceLiteral(ExprPtr expr, const Type& target) {
+  const Type type{target.oid, target.oid == oid::kInterval ? target.typmod : -1, target.definition};
+  if (!expr->value.is_null()) {
+    const std::string text(expr->value.string_value());
+    std::optional<Datum> value;
+    if (const auto hooks = expr->hooks.lock(); hooks != nullptr && hooks->read_literal) {
+      SQL_ASSIGN_OR_RETURN(value, hooks->read_literal(type, text));
     }
-    default:
-      return false;
+    if (!value && IsStableLiteral(type, text)) {
+      // A syntax error in a date or time is one in every session, so it is reported now.
+      SqlResult<Datum> trial = TextInput(type, text);
+      if (trial.sqlstate() == "22007" || trial.sqlstate() == "22P02")
+        return std::move(trial.status());
+      expr->type = {oid::kText, -1};
+      return MakeUnary(ExprKind::kIoCast, std::move(expr), type);
+    }
+    if (!value) {
+      SQL_ASSIGN_OR_RETURN(value, TextInput(type, text));
+    }
+    expr->value = std::move(*value);
   }
-}
-
-ExprPtr Wrap(ExprKind kind, ExprPtr arg, Type type) {
-  auto e = std::make_unique<Expr>(kind);
-  e->type = type;
-  e->location = arg->location;
-  e->args.push_back(std::move(arg));
-  return e;
-}
-
-// An untyped literal becomes a constant of the type. The typmod is applied by the caller: an
-// explicit cast cuts. Only an interval's text is read by it: the 5 of interval '5' day.
-SqlResult<ExprPtr> CoerceLiteral(ExprPtr expr, TypeOid target, int32_t typmod = -1) {
-  const int location = expr->location;
-  if (expr->value.is_null()) {
-    ExprPtr e = MakeNull(Plain(target));
-    e->location = location;
-    return e;
-  }
-  const std::string text(expr->value.string_value());
-  if (IsStableInput(target, text)) {
-    expr->type = Plain(oid::kText);
-    return Wrap(ExprKind::kIoCast, std::move(expr), Plain(target));
-  }
-  SQL_ASSIGN_OR_RETURN(Datum value, TextInput({target, typmod}, text));
-  ExprPtr e = MakeConst(Plain(target), std::move(value));
-  e->location = location;
-  return e;
-}
-
-SqlResult<ExprPtr> CoerceParam(ExprPtr expr, TypeOid target) {
-  if (current_typer) {
-    SQL_RETURN_IF_ERROR(current_typer(expr->slot, target));
-  }
-  expr->type = Plain(target);
+  expr->type = type;
   return expr;
 }
 
-SqlStatus CannotCast(TypeOid from, TypeOid to) {
-  return SqlStatus("42846", "cannot cast type " + FormatType(from) + " to " + FormatType(to));
+SqlResult<ExprPtr> CoerceParam(ExprPtr expr, const Type& target) {
+  if (const auto hooks = expr->hooks.lock()) {
+    SQL_RETURN_IF_ERROR(hooks->type_parameter(expr->slot, target.oid));
+  }
+  expr->type = {target.oid, -1, target.definition};
+  return expr;
 }
 
-SqlResult<ExprPtr> CoerceType(ExprPtr expr, TypeOid target, CastContext context) {
-  if (expr->type.oid == target) return expr;
-  if (expr->type.oid == oid::kUnknown) {
+// Converts a record of known fields to a composite type, field by field.
+SqlResult<ExprPtr> CoerceRecord(ExprPtr expr, const Type& target, CastContext context) {
+  const std::vector<RecordField>*given = FieldsOf(expr->type), *wanted = FieldsOf(target);
+  SqlStatus mismatch = CannotCast(expr->type, target);
+  if (given == nullptr || wanted == nullptr) return mismatch;
+  if (given->size() != wanted->size()) {
+    return std::move(mismatch).WithDetail(given->size() < wanted->size()
+                                              ? "Input has too few columns."
+                                              : "Input has too many columns.");
+  }
+  const bool constructor = expr->kind == ExprKind::kRowValue;
+  auto row = std::make_unique<Expr>(ExprKind::kRowValue);
+  row->type = target;
+  row->location = expr->location;
+  row->explicit_cast = context == CastContext::kExplicit;
+  for (size_t i = 0; i < wanted->size(); ++i) {
+    ExprPtr field =
+        constructor ? std::move(expr->args[i]) : BuildField(MakeCaseValue(expr->type), i);
+    const Type& type = (*wanted)[i].type;
+    if (!CanCoerce(field->type, type, context)) {
+      return std::move(mismatch).WithDetail("Cannot cast type " + TypeName(field->type) + " to " +
+                                            TypeName(type) + " in column " + std::to_string(i + 1) +
+                                            ".");
+    }
+    SQL_ASSIGN_OR_RETURN(row->args.emplace_back(), Coerce(std::move(field), type, context));
+  }
+  if (constructor) return row;
+  ExprPtr let = MakeConversion(ExprKind::kLet, std::move(expr), target, context);
+  let->all = let->is_cast = true;
+  let->args.push_back(std::move(row));
+  return let;
+}
+
+// Converts to a type that is not a domain. The result has the typmod only if that comes for free.
+SqlResult<ExprPtr> CoerceType(ExprPtr expr, const Type& target, CastContext context) {
+  const Type plain{target.oid, -1, target.definition};
+  if (expr->type.oid == oid::kUnknown && target.oid != oid::kUnknown) {
     if (expr->kind == ExprKind::kConst) return CoerceLiteral(std::move(expr), target);
     if (expr->kind == ExprKind::kParam) return CoerceParam(std::move(expr), target);
     // A column of an untyped subquery is text.
-    expr = Wrap(ExprKind::kRelabel, std::move(expr), Plain(oid::kText));
+    expr = MakeUnary(ExprKind::kRelabel, std::move(expr), {oid::kText, -1});
     context = CastContext::kExplicit;
-    if (target == oid::kText) return expr;
   }
-  const Cast cast = FindCast(expr->type.oid, target, context);
-  switch (cast.method) {
-    case CastMethod::kRelabel:
-      return Wrap(ExprKind::kRelabel, std::move(expr), Plain(target));
-    case CastMethod::kFunction: {
-      const int location = expr->location;
-      std::vector<ExprPtr> args;
-      args.push_back(std::move(expr));
-      ExprPtr call = MakeCall(cast.function, std::move(args), Plain(target));
-      call->location = location;
-      return call;
+  expr = StripDomain(std::move(expr));
+  if (expr->type.oid == target.oid) return expr;
+  const Cast cast = FindScalarCast(expr->type, target, context);
+  if (cast.method == CastMethod::kFunction) {
+    ExprPtr call = MakeConversion(ExprKind::kCall, std::move(expr), plain, context);
+    call->function = cast.function;
+    call->is_cast = true;
+    if (cast.function->args.size() > 1) {
+      call->args.push_back(MakeConst({oid::kInt4, -1}, Datum::Int(target.typmod)));
     }
-    case CastMethod::kIo:
-      return Wrap(ExprKind::kIoCast, std::move(expr), Plain(target));
-    case CastMethod::kNone:
-      break;
+    return call;
   }
-  const TypeInfo* from = FindType(expr->type.oid);
-  const TypeInfo* to = FindType(target);
-  const bool vector = target == oid::kInt2Vector || target == oid::kOidVector;
-  if (from != nullptr && to != nullptr && from->element != 0 && to->element != 0 && !vector) {
-    auto element = std::make_unique<Expr>(ExprKind::kCaseValue);
-    element->type = Plain(from->element);
-    SQL_ASSIGN_OR_RETURN(ExprPtr cast_element,
-                         CoerceType(std::move(element), to->element, context));
-    ExprPtr e = Wrap(ExprKind::kArrayCast, std::move(expr), Plain(target));
-    e->args.push_back(std::move(cast_element));
-    return e;
+  if (cast.method != CastMethod::kNone) {
+    const ExprKind kind = cast.method == CastMethod::kIo ? ExprKind::kIoCast : ExprKind::kRelabel;
+    return MakeConversion(kind, std::move(expr), plain, context);
   }
-  return CannotCast(expr->type.oid, target);
+  if (target.oid == oid::kRecord || target.oid == oid::kRecordArray) return expr;
+  if (IsRecordType(target)) return CoerceRecord(std::move(expr), target, context);
+  SQL_ASSIGN_OR_RETURN(ExprPtr element,
+                       Coerce(MakeCaseValue(ElementType(expr->type)), ElementType(plain), context));
+  ExprPtr array = MakeConversion(ExprKind::kArrayCast, std::move(expr), plain, context);
+  array->args.push_back(std::move(element));
+  return array;
 }
 
-// Both sides of a comparison-like construct, resolved and coerced.
-struct Pair {
-  const Function* function = nullptr;
-  TypeOid left = 0, right = 0;
-};
-
-SqlResult<Pair> ResolvePair(std::string_view op, TypeOid left, TypeOid right) {
-  SQL_ASSIGN_OR_RETURN(ResolvedFunction f, ResolveOperator(op, left, right));
-  return Pair{f.function, f.arg_types[0], f.arg_types[1]};
+// Returns whether two anonymous records, or arrays of them, are known to have fields alike.
+bool SameShape(const Type& a, const Type& b) {
+  if (a.oid != b.oid) return false;
+  if (a.oid == oid::kRecordArray) return SameShape(ElementType(a), ElementType(b));
+  if (a.oid != oid::kRecord) return true;
+  const std::vector<RecordField>*x = FieldsOf(a), *y = FieldsOf(b);
+  return x != nullptr && y != nullptr &&
+         std::equal(x->begin(), x->end(), y->begin(), y->end(),
+                    [](const auto& f, const auto& g) { return SameShape(f.type, g.type); });
 }
 
-SqlStatus RequireBool(const Pair& pair, std::string_view construct) {
-  if (pair.function->result == oid::kBool) return {};
-  return SqlStatus("42804", std::string(construct) + " requires operator to yield boolean");
-}
-
-SqlResult<TypeOid> CommonOf(const std::vector<ExprPtr>& args, std::string_view construct) {
-  std::vector<TypeOid> types;
-  for (const ExprPtr& arg : args) types.push_back(arg->type.oid);
-  return CommonType(types, construct);
-}
-
-SqlStatus CoerceAll(std::vector<ExprPtr>* args, TypeOid type) {
-  for (ExprPtr& arg : *args) {
-    SQL_ASSIGN_OR_RETURN(arg, Coerce(std::move(arg), Plain(type), CastContext::kImplicit));
+// Returns the first typed input's base type, or that of a later one to which it converts implicitly
+// but not back, unless it is a preferred type.
+SqlResult<Type> ChooseCommonType(std::span<const Type> types, std::string_view construct) {
+  const Type* best = nullptr;
+  for (const Type& each : types) {
+    const Type& type = BaseType(each);
+    if (type.oid == oid::kUnknown) continue;
+    if (best == nullptr) best = &type;
+    if (type.oid == best->oid) continue;
+    const TypeInfo *a = FindType(*best), *b = FindType(type);
+    if (a == nullptr || b == nullptr || a->category != b->category) {
+      return SqlStatus("42804", std::string(construct) + " types " + TypeName(*best) + " and " +
+                                    TypeName(type) + " cannot be matched");
+    }
+    if (!a->preferred && CanCoerce(*best, type, CastContext::kImplicit) &&
+        !CanCoerce(type, *best, CastContext::kImplicit)) {
+      best = &type;
+    }
   }
-  return {};
-}
-
-// The typmod that all share, else none.
-int32_t CommonTypmod(const std::vector<ExprPtr>& args, TypeOid type) {
-  int32_t typmod = -1;
-  for (size_t i = 0; i < args.size(); ++i) {
-    if (args[i]->type.oid != type) return -1;
-    if (i > 0 && args[i]->type.typmod != typmod) return -1;
-    typmod = args[i]->type.typmod;
-  }
-  return typmod;
+  return best != nullptr ? *best : Type{oid::kText, -1};
 }
 
 }  // namespace
 
-ScopedParamTyper::ScopedParamTyper(ParamTyper typer) : previous_(std::move(current_typer)) {
-  current_typer = std::move(typer);
+std::vector<Type> TypesOf(const std::vector<ExprPtr>& args) {
+  std::vector<Type> types;
+  types.reserve(args.size());
+  for (const ExprPtr& arg : args) types.push_back(arg->type);
+  return types;
 }
-ScopedParamTyper::~ScopedParamTyper() {
-  current_typer = std::move(previous_);
+
+ExprPtr StripDomain(ExprPtr expr) {
+  if (!IsDomain(expr->type)) return expr;
+  Type base = CollatedBaseType(expr->type);
+  return MakeConversion(ExprKind::kRelabel, std::move(expr), std::move(base),
+                        CastContext::kImplicit);
 }
 
 SqlResult<ExprPtr> Coerce(ExprPtr expr, Type target, CastContext context) {
-  const bool explicit_cast = context == CastContext::kExplicit;
-  const bool same_typmod = expr->type.oid == target.oid && expr->type.typmod == target.typmod;
-  if (target.oid == oid::kInterval && expr->type.oid == oid::kUnknown &&
-      expr->kind == ExprKind::kConst) {
-    SQL_ASSIGN_OR_RETURN(expr, CoerceLiteral(std::move(expr), target.oid, target.typmod));
+  if (expr->type.oid == target.oid && (target.typmod < 0 || expr->type.typmod == target.typmod)) {
+    return expr;
   }
-  SQL_ASSIGN_OR_RETURN(expr, CoerceType(std::move(expr), target.oid, context));
-  if (target.typmod < 0 || same_typmod) return expr;
-  if (expr->kind == ExprKind::kConst) {
-    SQL_ASSIGN_OR_RETURN(Datum value, ApplyTypmod(target, expr->value, explicit_cast));
-    ExprPtr e = MakeConst(target, std::move(value));
-    e->location = expr->location;
-    return e;
+  if (!CanCoerce(expr->type, target, context)) return CannotCast(expr->type, target);
+  if (target.oid == oid::kAny) return expr;
+  if (IsDomain(target)) {
+    SQL_ASSIGN_OR_RETURN(expr, Coerce(std::move(expr), BaseType(target), context));
+    return MakeConversion(ExprKind::kDomainCheck, std::move(expr), std::move(target), context);
   }
-  ExprPtr e = Wrap(ExprKind::kTypmod, std::move(expr), target);
-  e->explicit_cast = explicit_cast;
-  return e;
+  SQL_ASSIGN_OR_RETURN(expr, CoerceType(std::move(expr), target, context));
+  if (target.typmod < 0 || expr->type.typmod == target.typmod) return expr;
+  target.collation = nullptr;
+  if (expr->kind != ExprKind::kConst) {
+    return MakeConversion(ExprKind::kTypmod, std::move(expr), std::move(target), context);
+  }
+  SQL_ASSIGN_OR_RETURN(expr->value,
+                       ApplyTypmod(target, expr->value, context == CastContext::kExplicit));
+  expr->type.typmod = target.typmod;
+  return expr;
 }
 
 SqlResult<ExprPtr> CoerceForColumn(ExprPtr expr, Type target, std::string_view column) {
-  const TypeOid from = expr->type.oid;
-  if (!CanCoerce(from, target.oid, CastContext::kAssignment)) {
+  if (!CanCoerce(expr->type, target, CastContext::kAssignment)) {
     return SqlStatus("42804", "column \"" + std::string(column) + "\" is of type " +
-                                  FormatType(target.oid) + " but expression is of type " +
-                                  FormatType(from))
+                                  TypeName(target) + " but expression is of type " +
+                                  TypeName(expr->type))
         .WithHint("You will need to rewrite or cast the expression.");
   }
-  return Coerce(std::move(expr), target, CastContext::kAssignment);
+  return Coerce(std::move(expr), std::move(target), CastContext::kAssignment);
 }
 
 SqlResult<ExprPtr> CoerceToBool(ExprPtr expr, std::string_view construct) {
-  const TypeOid from = expr->type.oid;
-  if (!CanCoerce(from, oid::kBool, CastContext::kAssignment)) {
+  const Type boolean{oid::kBool, -1};
+  if (!CanCoerce(expr->type, boolean, CastContext::kAssignment)) {
     return SqlStatus("42804", "argument of " + std::string(construct) +
-                                  " must be type boolean, not type " + FormatType(from));
+                                  " must be type boolean, not type " + TypeName(expr->type));
   }
-  return Coerce(std::move(expr), kBoolType, CastContext::kAssignment);
+  return Coerce(std::move(expr), boolean, CastContext::kAssignment);
 }
 
-// select_common_type(): the first known type, replaced by a later one it converts to implicitly
-// unless it is preferred already.
-SqlResult<TypeOid> CommonType(std::span<const TypeOid> types, std::string_view construct) {
-  TypeOid best = oid::kUnknown;
-  for (TypeOid type : types) {
-    if (type == oid::kUnknown || type == best) continue;
-    if (best == oid::kUnknown) {
-      best = type;
-      continue;
-    }
-    const TypeInfo* a = FindType(best);
-    const TypeInfo* b = FindType(type);
-    if (a == nullptr || b == nullptr || a->category != b->category) {
-      return SqlStatus("42804", std::string(construct) + " types " + FormatType(best) + " and " +
-                                    FormatType(type) + " cannot be matched");
-    }
-    if (!a->preferred && CanCoerce(best, type, CastContext::kImplicit) &&
-        !CanCoerce(type, best, CastContext::kImplicit)) {
-      best = type;
-    }
+SqlResult<Type> CommonType(std::span<const Type> types, std::string_view construct) {
+  SQL_ASSIGN_OR_RETURN(Type common, ChooseCommonType(types, construct));
+  const auto like_first = [&types](const Type& type) { return type.oid == types[0].oid; };
+  if (!types.empty() && IsDomain(types[0]) && std::all_of(types.begin(), types.end(), like_first)) {
+    common = types[0];
   }
-  if (best == oid::kUnknown) return oid::kText;
-  for (TypeOid type : types) {
-    if (!CanCoerce(type, best, CastContext::kImplicit)) {
+  for (const Type& type : types) {
+    if (!CanCoerce(type, common, CastContext::kImplicit)) {
       return SqlStatus("42846", std::string(construct) + " could not convert type " +
-                                    FormatType(type) + " to " + FormatType(best));
+                                    TypeName(type) + " to " + TypeName(common));
     }
+    if (type.oid != common.oid || type.typmod != common.typmod) common.typmod = -1;
+    if (common.collation == nullptr) common.collation = type.collation;
+    const bool anonymous = common.oid == oid::kRecord || common.oid == oid::kRecordArray;
+    if (anonymous && type.oid != oid::kUnknown && !SameShape(type, common))
+      common.definition = nullptr;
   }
-  return best;
+  return common;
 }
 
-SqlResult<ExprPtr> BuildCall(std::string_view name, std::vector<ExprPtr> args) {
-  std::vector<TypeOid> types;
-  for (const ExprPtr& arg : args) types.push_back(arg->type.oid);
-  auto resolved = ResolveFunction(name, types);
-  if (!resolved.ok()) {
-    // A call with a type's name and one argument is a cast: date('2024-01-31').
-    const TypeInfo* info = FindType(name);
-    if (args.size() == 1 && info != nullptr && info->name == name &&
-        (types[0] == oid::kUnknown || CanCoerce(types[0], info->oid, CastContext::kExplicit))) {
-      return Coerce(std::move(args[0]), Plain(info->oid), CastContext::kExplicit);
-    }
-    return std::move(resolved.status());
-  }
-  for (size_t i = 0; i < args.size(); ++i) {
-    SQL_ASSIGN_OR_RETURN(
-        args[i], Coerce(std::move(args[i]), Plain(resolved->arg_types[i]), CastContext::kImplicit));
-  }
-  return MakeCall(resolved->function, std::move(args), Plain(resolved->result));
-}
-
-SqlResult<ExprPtr> BuildOperator(std::string_view op, ExprPtr left, ExprPtr right) {
-  const int location = left != nullptr ? left->location : right->location;
-  SQL_ASSIGN_OR_RETURN(ResolvedFunction f,
-                       ResolveOperator(op, left != nullptr ? left->type.oid : 0, right->type.oid));
-  std::vector<ExprPtr> args;
-  size_t next = 0;
-  if (left != nullptr) {
-    SQL_ASSIGN_OR_RETURN(
-        left, Coerce(std::move(left), Plain(f.arg_types[next++]), CastContext::kImplicit));
-    args.push_back(std::move(left));
-  }
-  SQL_ASSIGN_OR_RETURN(right,
-                       Coerce(std::move(right), Plain(f.arg_types[next]), CastContext::kImplicit));
-  args.push_back(std::move(right));
-  ExprPtr e = MakeCall(f.function, std::move(args), Plain(f.result));
-  e->location = location;
-  return e;
-}
-
-SqlResult<ExprPtr> BuildInList(ExprPtr left, std::vector<ExprPtr> list, bool negated) {
-  if (list.size() == 1)
-    return BuildOperator(negated ? "<>" : "=", std::move(left), std::move(list[0]));
-  // One type for all, if there is one; else a chain of comparisons, each resolved by itself.
-  std::vector<TypeOid> types{left->type.oid};
-  for (const ExprPtr& each : list) types.push_back(each->type.oid);
-  auto common = CommonType(types, "IN");
-  if (common.ok()) {
-    SQL_ASSIGN_OR_RETURN(Pair pair, ResolvePair("=", *common, *common));
-    auto e = std::make_unique<Expr>(ExprKind::kInList);
-    e->type = kBoolType;
-    e->negated = negated;
-    e->function = pair.function;
-    e->location = left->location;
-    SQL_ASSIGN_OR_RETURN(left, Coerce(std::move(left), Plain(pair.left), CastContext::kImplicit));
-    e->args.push_back(std::move(left));
-    for (ExprPtr& each : list) {
-      SQL_ASSIGN_OR_RETURN(each,
-                           Coerce(std::move(each), Plain(pair.right), CastContext::kImplicit));
-      e->args.push_back(std::move(each));
-    }
-    return e;
-  }
-  std::vector<ExprPtr> parts;
-  for (ExprPtr& each : list) {
-    SQL_ASSIGN_OR_RETURN(ExprPtr part,
-                         BuildOperator(negated ? "<>" : "=", Clone(*left), std::move(each)));
-    parts.push_back(std::move(part));
-  }
-  return negated ? MakeAnd(std::move(parts)) : MakeOr(std::move(parts));
-}
-
-SqlResult<ExprPtr> BuildAnyAll(std::string_view op, ExprPtr left, ExprPtr array, bool all) {
-  const TypeInfo* info = FindType(array->type.oid);
-  TypeOid element = oid::kUnknown;
-  if (array->type.oid != oid::kUnknown) {
-    if (info == nullptr || info->element == 0) {
-      return SqlStatus("42809", "op ANY/ALL (array) requires array on right side");
-    }
-    element = info->element;
-  }
-  SQL_ASSIGN_OR_RETURN(Pair pair, ResolvePair(op, left->type.oid, element));
-  SQL_RETURN_IF_ERROR(RequireBool(pair, "op ANY/ALL (array)"));
-  const TypeInfo* wanted = FindType(pair.right);
-  TypeOid target = array->type.oid;
-  if (element != pair.right) {
-    if (wanted == nullptr || wanted->array == 0) {
-      return SqlStatus("42704",
-                       "could not find array type for data type " + FormatType(pair.right));
-    }
-    target = wanted->array;
-  }
-  auto e = std::make_unique<Expr>(ExprKind::kAnyAll);
-  e->type = kBoolType;
-  e->all = all;
-  e->function = pair.function;
-  e->location = left->location;
-  SQL_ASSIGN_OR_RETURN(left, Coerce(std::move(left), Plain(pair.left), CastContext::kImplicit));
-  SQL_ASSIGN_OR_RETURN(array, Coerce(std::move(array), Plain(target), CastContext::kImplicit));
-  e->args.push_back(std::move(left));
-  e->args.push_back(std::move(array));
-  return e;
-}
-
-SqlResult<ExprPtr> BuildDistinct(ExprPtr left, ExprPtr right, bool negated) {
-  SQL_ASSIGN_OR_RETURN(Pair pair, ResolvePair("=", left->type.oid, right->type.oid));
-  auto e = std::make_unique<Expr>(ExprKind::kDistinct);
-  e->type = kBoolType;
-  e->negated = negated;
-  e->function = pair.function;
-  e->location = left->location;
-  SQL_ASSIGN_OR_RETURN(left, Coerce(std::move(left), Plain(pair.left), CastContext::kImplicit));
-  SQL_ASSIGN_OR_RETURN(right, Coerce(std::move(right), Plain(pair.right), CastContext::kImplicit));
-  e->args.push_back(std::move(left));
-  e->args.push_back(std::move(right));
-  return e;
-}
-
-SqlResult<ExprPtr> BuildNullIf(ExprPtr left, ExprPtr right) {
-  SQL_ASSIGN_OR_RETURN(Pair pair, ResolvePair("=", left->type.oid, right->type.oid));
-  if (left->type.oid == oid::kUnknown) {
-    SQL_ASSIGN_OR_RETURN(left, Coerce(std::move(left), Plain(pair.left), CastContext::kImplicit));
-  }
-  auto e = std::make_unique<Expr>(ExprKind::kNullIf);
-  e->type = left->type;
-  e->function = pair.function;
-  e->location = left->location;
-  auto held = std::make_unique<Expr>(ExprKind::kCaseValue);
-  held->type = left->type;
-  const bool converts = left->type.oid != pair.left;
-  e->args.push_back(std::move(left));
-  SQL_ASSIGN_OR_RETURN(right, Coerce(std::move(right), Plain(pair.right), CastContext::kImplicit));
-  e->args.push_back(std::move(right));
-  if (converts) {
-    SQL_ASSIGN_OR_RETURN(ExprPtr converted,
-                         Coerce(std::move(held), Plain(pair.left), CastContext::kImplicit));
-    e->args.push_back(std::move(converted));
-  }
-  return e;
-}
-
-namespace {
-
-SqlResult<ExprPtr> BuildVariadic(ExprKind kind, std::string_view construct,
-                                 std::vector<ExprPtr> args) {
-  SQL_ASSIGN_OR_RETURN(TypeOid type, CommonOf(args, construct));
-  auto e = std::make_unique<Expr>(kind);
-  e->type = {type, CommonTypmod(args, type)};
-  SQL_RETURN_IF_ERROR(CoerceAll(&args, type));
-  e->args = std::move(args);
-  return e;
-}
-
-}  // namespace
-
-SqlResult<ExprPtr> BuildCoalesce(std::vector<ExprPtr> args) {
-  return BuildVariadic(ExprKind::kCoalesce, "COALESCE", std::move(args));
-}
-
-SqlResult<ExprPtr> BuildMinMax(bool greatest, std::vector<ExprPtr> args) {
-  const char* name = greatest ? "GREATEST" : "LEAST";
-  SQL_ASSIGN_OR_RETURN(ExprPtr e, BuildVariadic(greatest ? ExprKind::kGreatest : ExprKind::kLeast,
-                                                name, std::move(args)));
-  if (LessThanOf(e->type.oid) == nullptr) {
-    return SqlStatus(
-        "42883", "could not identify a comparison function for type " + FormatType(e->type.oid));
-  }
-  return e;
-}
-
-SqlResult<ExprPtr> BuildCase(ExprPtr arg, std::vector<std::pair<ExprPtr, ExprPtr>> whens,
-                             ExprPtr otherwise) {
-  auto e = std::make_unique<Expr>(arg != nullptr ? ExprKind::kCaseOf : ExprKind::kCase);
-  std::vector<ExprPtr> results;
-  for (auto& when : whens) results.push_back(std::move(when.second));
-  if (otherwise != nullptr) results.push_back(std::move(otherwise));
-  // PostgreSQL asks ELSE for its type first.
-  std::vector<TypeOid> types;
-  for (const ExprPtr& result : results) types.push_back(result->type.oid);
-  if (results.size() > whens.size()) std::rotate(types.begin(), types.end() - 1, types.end());
-  SQL_ASSIGN_OR_RETURN(TypeOid type, CommonType(types, "CASE"));
-  e->type = {type, CommonTypmod(results, type)};
-  SQL_RETURN_IF_ERROR(CoerceAll(&results, type));
-  if (arg != nullptr && arg->type.oid == oid::kUnknown) {
-    SQL_ASSIGN_OR_RETURN(arg, Coerce(std::move(arg), Plain(oid::kText), CastContext::kImplicit));
-  }
-  const Type tested = arg != nullptr ? arg->type : Type{};
-  if (arg != nullptr) {
-    e->location = arg->location;
-    e->args.push_back(std::move(arg));
-  }
-  for (size_t i = 0; i < whens.size(); ++i) {
-    ExprPtr condition = std::move(whens[i].first);
-    if (e->kind == ExprKind::kCaseOf) {
-      auto held = std::make_unique<Expr>(ExprKind::kCaseValue);
-      held->type = tested;
-      SQL_ASSIGN_OR_RETURN(condition, BuildOperator("=", std::move(held), std::move(condition)));
-    } else {
-      SQL_ASSIGN_OR_RETURN(condition, CoerceToBool(std::move(condition), "CASE/WHEN"));
-    }
-    e->args.push_back(std::move(condition));
-    e->args.push_back(std::move(results[i]));
-  }
-  if (results.size() > whens.size()) e->args.push_back(std::move(results.back()));
-  return e;
-}
-
-SqlResult<ExprPtr> BuildArray(std::vector<ExprPtr> elements) {
-  SQL_ASSIGN_OR_RETURN(TypeOid type, CommonOf(elements, "ARRAY"));
-  const TypeInfo* info = FindType(type);
-  if (info == nullptr || info->array == 0) {
-    if (info != nullptr && info->element != 0)
-      return FeatureNotSupported("an array of several dimensions");
-    return SqlStatus("42704", "could not find array type for data type " + FormatType(type));
-  }
-  SQL_RETURN_IF_ERROR(CoerceAll(&elements, type));
-  auto e = std::make_unique<Expr>(ExprKind::kArray);
-  e->type = Plain(info->array);
-  e->args = std::move(elements);
-  return e;
-}
-
-SqlResult<ExprPtr> BuildSubplanComparison(std::string_view op, ExprPtr left, TypeOid column,
-                                          bool all, uint32_t subplan, TypeOid* column_target) {
-  SQL_ASSIGN_OR_RETURN(Pair pair, ResolvePair(op, left->type.oid, column));
-  SQL_RETURN_IF_ERROR(RequireBool(pair, "ANY/ALL"));
-  auto e = std::make_unique<Expr>(ExprKind::kSubplan);
-  e->type = kBoolType;
-  e->subplan_kind = all ? SubplanKind::kAll : SubplanKind::kAny;
-  e->all = all;
-  e->slot = subplan;
-  e->function = pair.function;
-  e->location = left->location;
-  SQL_ASSIGN_OR_RETURN(left, Coerce(std::move(left), Plain(pair.left), CastContext::kImplicit));
-  e->args.push_back(std::move(left));
-  *column_target = pair.right;
-  return e;
+SqlResult<TypeOid> CommonType(std::span<const TypeOid> oids, std::string_view construct) {
+  std::vector<Type> types;
+  for (TypeOid type : oids) types.push_back({type, -1});
+  SQL_ASSIGN_OR_RETURN(const Type common, CommonType(types, construct));
+  return common.oid;
 }
 
 }  // namespace borealis::sql

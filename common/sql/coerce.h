@@ -1,6 +1,7 @@
 // Conversions as a binder adds them: PostgreSQL's rules of chapter 10 over expressions.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -23,6 +24,18 @@ SqlResult<ExprPtr> CoerceToBool(ExprPtr expr, std::string_view construct);
 // a and b cannot be matched". All unknown: text.
 SqlResult<TypeOid> CommonType(std::span<const TypeOid> types, std::string_view construct);
 
+// The same for whole types. Keeps a domain, typmod or collation that all share.
+SqlResult<Type> CommonType(std::span<const Type> types, std::string_view construct);
+std::vector<Type> TypesOf(const std::vector<ExprPtr>& args);
+// Returns `expr` as its base type if it is of a domain.
+ExprPtr StripDomain(ExprPtr expr);
+
+// Resolves a call of any function, set-returning ones too, and makes *args its arguments: in the
+// order of the parameters, coerced, and with default values.
+SqlResult<ResolvedFunction> ResolveCall(std::string_view name, std::vector<ExprPtr>* args,
+                                        const CallNotation& notation = {});
+SqlResult<ExprPtr> BuildCall(std::string_view name, std::vector<ExprPtr> args,
+                             const CallNotation& notation);
 // Resolved, coerced and built. Parameters of kUnknown type take the type that the function wants.
 SqlResult<ExprPtr> BuildCall(std::string_view name, std::vector<ExprPtr> args);
 // left may be null for a prefix operator. Understands any type with any for || with text.
@@ -38,25 +51,38 @@ SqlResult<ExprPtr> BuildMinMax(bool greatest, std::vector<ExprPtr> args);
 SqlResult<ExprPtr> BuildCase(ExprPtr arg, std::vector<std::pair<ExprPtr, ExprPtr>> whens,
                              ExprPtr otherwise);
 SqlResult<ExprPtr> BuildArray(std::vector<ExprPtr> elements);
-// ANY / ALL over a subplan's one column of type `column`: the node with args[0] coerced and
-// `function` resolved. The subquery's column may need a conversion as well: *column_target says to
-// which type the binder must coerce it.
-SqlResult<ExprPtr> BuildSubplanComparison(std::string_view op, ExprPtr left, TypeOid column,
-                                          bool all, uint32_t subplan, TypeOid* column_target);
+// Builds ANY or ALL over a subplan that has one column for each of `left`. The binder must convert
+// the columns to the types that are appended to *column_targets.
+SqlResult<ExprPtr> BuildSubplanComparison(std::string_view op, std::vector<ExprPtr> left,
+                                          std::span<const Type> columns, bool all, uint32_t subplan,
+                                          std::vector<Type>* column_targets);
+// ROW(fields). Without names, the fields are f1, f2, ...
+ExprPtr BuildRow(std::vector<ExprPtr> fields, const std::vector<std::string>& names = {});
+// Selects field `index` (from 0). Requires that the record's type has it.
+ExprPtr BuildField(ExprPtr record, size_t index);
 
-// The binder's parameters: called when a kParam of kUnknown type is given one. Null: error 42P18 is
-// the binder's. The type is noted in the node itself too.
+// Gives a parameter of unknown type the type that its context wants.
 using ParamTyper = std::function<SqlStatus(uint32_t param, TypeOid type)>;
+
+// What Coerce() asks of the binder that made an untyped literal or parameter (Expr::hooks).
+struct BinderHooks {
+  ParamTyper type_parameter;
+  // Reads a literal that needs the catalog or the session. None leaves it to the type's input.
+  std::function<SqlResult<std::optional<Datum>>(const Type& type, std::string_view text)>
+      read_literal;
+  int domain_depth = 0;  // of the domain constraints that are being bound
+};
+
+// Owns the hooks of one binder; expressions that outlive it no longer call them.
 class ScopedParamTyper {
  public:
-  // For this thread, while alive; nests.
-  explicit ScopedParamTyper(ParamTyper typer);
-  ~ScopedParamTyper();
-  ScopedParamTyper(const ScopedParamTyper&) = delete;
-  ScopedParamTyper& operator=(const ScopedParamTyper&) = delete;
+  explicit ScopedParamTyper(ParamTyper typer) : hooks_(std::make_shared<BinderHooks>()) {
+    hooks_->type_parameter = std::move(typer);
+  }
+  const std::shared_ptr<BinderHooks>& hooks() const { return hooks_; }
 
  private:
-  ParamTyper previous_;
+  std::shared_ptr<BinderHooks> hooks_;
 };
 
 }  // namespace borealis::sql

@@ -6,6 +6,7 @@
 #include "common/base/checksum.h"
 #include "common/sql/io.h"
 #include "common/sql/numeric.h"
+#include "common/sql/types/core_types.h"
 
 namespace borealis::sql {
 
@@ -19,6 +20,11 @@ struct Datum::Block {
 struct Datum::ArrayBlock {
   std::atomic<uint32_t> refs{1};
   ArrayValue value;
+};
+
+struct Datum::RecordBlock {
+  std::atomic<uint32_t> refs{1};
+  RecordValue value;
 };
 
 Datum Datum::Bytes(DatumKind kind, std::string_view v) {
@@ -48,13 +54,19 @@ std::string_view Datum::bytes() const {
 }
 
 void Datum::Ref() const {
-  auto& refs = kind_ == DatumKind::kArray ? u_.array->refs : u_.block->refs;
+  auto& refs = kind_ == DatumKind::kArray    ? u_.array->refs
+               : kind_ == DatumKind::kRecord ? u_.record->refs
+                                             : u_.block->refs;
   refs.fetch_add(1, std::memory_order_relaxed);
 }
 
 void Datum::Unref() const {
   if (kind_ == DatumKind::kArray) {
     if (u_.array->refs.fetch_sub(1, std::memory_order_acq_rel) == 1) delete u_.array;
+    return;
+  }
+  if (kind_ == DatumKind::kRecord) {
+    if (u_.record->refs.fetch_sub(1, std::memory_order_acq_rel) == 1) delete u_.record;
     return;
   }
   if (u_.block->refs.fetch_sub(1, std::memory_order_acq_rel) == 1) {
@@ -78,6 +90,28 @@ Datum Datum::Array(TypeOid element, std::vector<Datum> elements) {
   return d;
 }
 
+Datum Datum::Array(TypeOid element, std::vector<Datum> elements,
+                   std::vector<ArrayDimension> dimensions) {
+  const bool plain = elements.empty() || (dimensions.size() == 1 && dimensions[0].lower == 1);
+  Datum d = Array(element, std::move(elements));
+  if (!plain) d.u_.array->value.shape = std::move(dimensions);
+  return d;
+}
+
+Datum Datum::Record(TypeDefinitionPtr definition, std::vector<Datum> fields) {
+  Datum d;
+  d.kind_ = DatumKind::kRecord;
+  d.length_ = kOnHeap;
+  d.u_.record = new RecordBlock;
+  d.u_.record->value = {std::move(definition), std::move(fields)};
+  return d;
+}
+
+const RecordValue& Datum::record_value() const {
+  BOREALIS_CHECK(kind_ == DatumKind::kRecord);
+  return u_.record->value;
+}
+
 Numeric Datum::numeric_value() const {
   Numeric out;
   BOREALIS_CHECK(Numeric::Decode(encoded_numeric(), &out));
@@ -91,9 +125,12 @@ const ArrayValue& Datum::array_value() const {
 
 size_t Datum::memory_bytes() const {
   if (!on_heap()) return sizeof(Datum);
-  if (kind_ != DatumKind::kArray) return sizeof(Datum) + sizeof(Block) + u_.block->size;
+  if (kind_ < DatumKind::kArray) return sizeof(Datum) + sizeof(Block) + u_.block->size;
   size_t total = sizeof(Datum) + sizeof(ArrayBlock);
-  for (const Datum& e : u_.array->value.elements) total += e.memory_bytes();
+  const bool is_array = kind_ == DatumKind::kArray;
+  for (const Datum& e : is_array ? u_.array->value.elements : u_.record->value.fields) {
+    total += e.memory_bytes();
+  }
   return total;
 }
 
@@ -106,31 +143,14 @@ int CompareDoubles(double a, double b) {
   return a < b ? -1 : (a > b ? 1 : 0);
 }
 
-int CompareArrays(const ArrayValue& a, const ArrayValue& b) {
-  const size_t n = std::min(a.elements.size(), b.elements.size());
-  for (size_t i = 0; i < n; ++i) {
-    const Datum& x = a.elements[i];
-    const Datum& y = b.elements[i];
-    // Null sorts above everything, as PostgreSQL's array comparison has it.
-    if (x.is_null() || y.is_null()) {
-      if (x.is_null() != y.is_null()) return x.is_null() ? 1 : -1;
-      continue;
-    }
-    if (const int c = CompareTyped(a.element, x, y); c != 0) return c;
-  }
-  return a.elements.size() < b.elements.size() ? -1
-                                               : (a.elements.size() > b.elements.size() ? 1 : 0);
-}
-
-std::string_view WithoutTrailingBlanks(std::string_view s) {
-  while (!s.empty() && s.back() == ' ') s.remove_suffix(1);
-  return s;
-}
-
 // Microseconds, with months of 30 days and days of 24 hours.
 __int128 LengthOf(const Datum& interval) {
   const Interval v = ToInterval(interval);
   return (static_cast<__int128>(v.months) * 30 + v.days) * kMicrosPerDay + v.micros;
+}
+
+bool AllIdentical(const std::vector<Datum>& a, const std::vector<Datum>& b) {
+  return std::equal(a.begin(), a.end(), b.begin(), b.end(), Identical);
 }
 
 uint64_t Mix(uint64_t h) {
@@ -168,16 +188,38 @@ int CompareDatums(const Datum& a, const Datum& b) {
       return x < y ? -1 : (x > y ? 1 : 0);
     }
     case DatumKind::kArray:
-      return CompareArrays(a.array_value(), b.array_value());
+      return CompareTyped(oid::kAnyArray, a, b);
+    case DatumKind::kRecord:
+      return CompareTyped(oid::kRecord, a, b);
   }
   return 0;
 }
 
+int CompareByKind(const Type&, const Datum& a, const Datum& b) {
+  return CompareDatums(a, b);
+}
+
+int CompareTyped(const Type& type, const Datum& a, const Datum& b) {
+  if (a.kind() == DatumKind::kInt && b.kind() == DatumKind::kInt) return CompareDatums(a, b);
+  // Anonymous records of different shapes can meet in one column.
+  if (a.kind() != b.kind()) return a.kind() < b.kind() ? -1 : 1;
+  const Type& base = BaseType(type);
+  const TypeInfo* info = FindType(base);
+  if (info == nullptr || info->compare == nullptr || info->kind != a.kind()) {
+    return CompareDatums(a, b);
+  }
+  return info->compare(base.collation == type.collation ? base : CollatedBaseType(type), a, b);
+}
+
 int CompareTyped(TypeOid type, const Datum& a, const Datum& b) {
-  if (type != oid::kBpchar) return CompareDatums(a, b);
-  const int c =
-      WithoutTrailingBlanks(a.string_value()).compare(WithoutTrailingBlanks(b.string_value()));
-  return c < 0 ? -1 : (c > 0 ? 1 : 0);
+  return CompareTyped(Type{type, -1}, a, b);
+}
+
+uint64_t HashDatum(const Type& type, const Datum& d) {
+  const Type& base = BaseType(type);
+  const TypeInfo* info = FindType(base);
+  if (info == nullptr || info->hash == nullptr || info->kind != d.kind()) return HashDatum(d);
+  return info->hash(base.collation == type.collation ? base : CollatedBaseType(type), d);
 }
 
 uint64_t HashDatum(const Datum& d) {
@@ -197,18 +239,16 @@ uint64_t HashDatum(const Datum& d) {
       return Mix(bits);
     }
     case DatumKind::kString:
-      return std::hash<std::string_view>{}(WithoutTrailingBlanks(d.string_value()));
+      return std::hash<std::string_view>{}(TrimPadding(d.string_value()));
     case DatumKind::kNumeric:
       return d.numeric_value().Hash();
     case DatumKind::kInterval: {
       const __int128 length = LengthOf(d);
       return Mix(static_cast<uint64_t>(length) ^ Mix(static_cast<uint64_t>(length >> 64)));
     }
-    case DatumKind::kArray: {
-      uint64_t h = 17;
-      for (const Datum& e : d.array_value().elements) h = Mix(h * 31 + HashDatum(e));
-      return h;
-    }
+    case DatumKind::kArray:
+    case DatumKind::kRecord:
+      return HashDatum({TypeOfKind(d.kind()), -1}, d);
   }
   return 0;
 }
@@ -227,15 +267,21 @@ bool Identical(const Datum& a, const Datum& b) {
     case DatumKind::kArray: {
       const ArrayValue& x = a.array_value();
       const ArrayValue& y = b.array_value();
-      return x.element == y.element && std::equal(x.elements.begin(), x.elements.end(),
-                                                  y.elements.begin(), y.elements.end(), Identical);
+      return x.element == y.element && x.shape == y.shape && AllIdentical(x.elements, y.elements);
     }
+    case DatumKind::kRecord:
+      return AllIdentical(a.record_value().fields, b.record_value().fields);
     default:
       return CompareDatums(a, b) == 0;
   }
 }
 
 int CompareForSort(TypeOid type, const Datum& a, const Datum& b, bool descending,
+                   bool nulls_first) {
+  return CompareForSort(Type{type, -1}, a, b, descending, nulls_first);
+}
+
+int CompareForSort(const Type& type, const Datum& a, const Datum& b, bool descending,
                    bool nulls_first) {
   if (a.is_null() || b.is_null()) {
     if (a.is_null() && b.is_null()) return 0;

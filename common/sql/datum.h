@@ -12,7 +12,9 @@
 //   kNumeric numeric (numeric.h: the encoded form)
 //   kString  text, varchar, char(n) (blank-padded), name, "char", bytea, unknown, pg_node_tree
 //   kInterval interval (io.h: Interval, 16 bytes)
-//   kArray   arrays, int2vector, oidvector; one dimension
+//   kArray   arrays, int2vector, oidvector
+//   kRecord  record and composite types
+// Enums (as the sort key of their label) and all further types are held as kString.
 // Copies of long strings share one immutable block with an atomic count: plans are read by several
 // threads.
 #pragma once
@@ -30,6 +32,15 @@ namespace borealis::sql {
 
 class Numeric;
 struct ArrayValue;
+struct RecordValue;
+
+struct ArrayDimension {
+  int32_t length = 0;
+  int32_t lower = 1;
+  int64_t upper() const { return int64_t{lower} + length - 1; }
+  friend bool operator==(const ArrayDimension&, const ArrayDimension&) = default;
+};
+inline constexpr size_t kArrayDimensionsMax = 6;
 
 class Datum {
  public:
@@ -89,7 +100,13 @@ class Datum {
   static Datum EncodedNumeric(std::string_view v) { return Bytes(DatumKind::kNumeric, v); }
   // 16 bytes: IntervalDatum() makes them.
   static Datum EncodedInterval(std::string_view v) { return Bytes(DatumKind::kInterval, v); }
+  // Makes an array of one dimension with lower bound 1, or an empty one.
   static Datum Array(TypeOid element, std::vector<Datum> elements);
+  // Requires that the lengths multiply to the number of elements, which are in row-major order.
+  static Datum Array(TypeOid element, std::vector<Datum> elements,
+                     std::vector<ArrayDimension> dimensions);
+  // `definition` is that of the record's type; if it is null, readers use the static type's.
+  static Datum Record(TypeDefinitionPtr definition, std::vector<Datum> fields);
 
   DatumKind kind() const { return kind_; }
   bool is_null() const { return kind_ == DatumKind::kNull; }
@@ -122,6 +139,7 @@ class Datum {
   }
   Numeric numeric_value() const;
   const ArrayValue& array_value() const;
+  const RecordValue& record_value() const;
 
   // kBool and true: what WHERE keeps.
   bool is_true() const { return kind_ == DatumKind::kBool && u_.i != 0; }
@@ -132,12 +150,11 @@ class Datum {
  private:
   struct Block;
   struct ArrayBlock;
+  struct RecordBlock;
   static constexpr uint8_t kOnHeap = 0xff;
 
   static Datum Bytes(DatumKind kind, std::string_view v);
-  bool on_heap() const {
-    return kind_ >= DatumKind::kString && (kind_ == DatumKind::kArray || length_ == kOnHeap);
-  }
+  bool on_heap() const { return kind_ >= DatumKind::kString && length_ == kOnHeap; }
   std::string_view bytes() const;
   void Copy(const Datum& other) noexcept {
     std::memcpy(static_cast<void*>(this), static_cast<const void*>(&other), sizeof(Datum));
@@ -153,15 +170,34 @@ class Datum {
     double d;
     Block* block;
     ArrayBlock* array;
+    RecordBlock* record;
     char tail[8];
   } u_{};
 };
 static_assert(sizeof(Datum) == 16);
 
-// One dimension, lower bound 1. An element may be null.
+// An element may be null.
 struct ArrayValue {
   TypeOid element = 0;
-  std::vector<Datum> elements;
+  std::vector<Datum> elements;  // in row-major order
+  // Empty for an empty array and for one dimension with lower bound 1; read it through the methods.
+  std::vector<ArrayDimension> shape = {};
+
+  // Returns the number of dimensions, 0 for an empty array.
+  size_t rank() const { return shape.empty() ? (elements.empty() ? 0 : 1) : shape.size(); }
+  // Requires i < rank().
+  ArrayDimension dimension(size_t i) const {
+    return shape.empty() ? ArrayDimension{static_cast<int32_t>(elements.size()), 1} : shape[i];
+  }
+  std::vector<ArrayDimension> dimensions() const {
+    return rank() == 1 ? std::vector<ArrayDimension>{dimension(0)} : shape;
+  }
+};
+
+// RecordFields() in user_types.h gives the names and types of the fields.
+struct RecordValue {
+  TypeDefinitionPtr definition;  // null in a record that was decoded from bytes
+  std::vector<Datum> fields;
 };
 
 using Row = std::vector<Datum>;
@@ -185,6 +221,16 @@ inline bool NotDistinct(TypeOid type, const Datum& a, const Datum& b) {
   if (a.is_null() || b.is_null()) return a.is_null() && b.is_null();
   return CompareTyped(type, a, b) == 0;
 }
+// These follow the type's definition and collation, and are right for every type with IsOrdered().
+// The forms above, which know at most an OID, are not right for domains, records and collations.
+int CompareTyped(const Type& type, const Datum& a, const Datum& b);
+uint64_t HashDatum(const Type& type, const Datum& d);
+inline bool NotDistinct(const Type& type, const Datum& a, const Datum& b) {
+  if (a.is_null() || b.is_null()) return a.is_null() && b.is_null();
+  return CompareTyped(type, a, b) == 0;
+}
+int CompareForSort(const Type& type, const Datum& a, const Datum& b, bool descending,
+                   bool nulls_first);
 // Whether nothing can tell them apart, nulls included. 1.0 and 1.00 are equal, and so are 1 day and
 // 24 hours, but they are not identical.
 bool Identical(const Datum& a, const Datum& b);

@@ -25,6 +25,8 @@ struct SqlError {
   std::string table_name;
   std::string column_name;
   std::string constraint_name;
+  std::string datatype_name;
+  int location = -1;  // byte offset of the part of an expression at fault; it becomes `position`
 };
 
 // One pointer wide: null when OK, so that it costs nothing on the common path. A value type.

@@ -2,8 +2,11 @@
 // conditions are made of, run inline (Function::fast).
 #include <algorithm>
 
+#include "common/sql/collation.h"
+#include "common/sql/eval_internal.h"
 #include "common/sql/expr.h"
 #include "common/sql/functions_internal.h"
+#include "common/sql/user_types.h"
 
 namespace borealis::sql {
 namespace {
@@ -67,8 +70,25 @@ SqlStatus RunBody(const Expr& e, EvalContext& context, const Datum* args, size_t
     }
   }
   *out = Datum();
-  CallInfo call{context, f, e.args, e.type};
+  CallInfo call{context, f, e.args, e.type, e.input_collation.get()};
   return f.body(call, args, n, out);
+}
+
+// Calls a function with the elements of its VARIADIC array as separate arguments.
+SqlStatus RunVariadic(const Expr& e, EvalContext& context, const Datum* args, Datum* out) {
+  const size_t fixed = e.args.size() - 1;
+  *out = Datum();
+  if (args[fixed].is_null()) return {};
+  std::vector<Datum> values(args, args + fixed);
+  const std::vector<Datum>& more = args[fixed].array_value().elements;
+  values.insert(values.end(), more.begin(), more.end());
+  std::vector<ExprPtr> types;
+  for (size_t i = 0; i < values.size(); ++i) {
+    if (e.function->strict && values[i].is_null()) return {};
+    types.push_back(MakeNull(i < fixed ? e.args[i]->type : ElementType(e.args[fixed]->type)));
+  }
+  CallInfo call{context, *e.function, types, e.type, e.input_collation.get(), true};
+  return e.function->body(call, values.data(), values.size(), out);
 }
 
 SqlStatus EvalCall(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
@@ -85,7 +105,7 @@ SqlStatus EvalCall(const Expr& e, EvalContext& context, const Datum* row, Datum*
       args[1].kind() == DatumKind::kInt) {
     return RunFast(e.function->fast, args[0].int_value(), args[1].int_value(), out);
   }
-  return RunBody(e, context, args, n, out);
+  return e.all ? RunVariadic(e, context, args, out) : RunBody(e, context, args, n, out);
 }
 
 // The operator of e over two values. A strict operator: null if either is.
@@ -175,21 +195,40 @@ SqlStatus EvalMinMax(const Expr& e, EvalContext& context, const Datum* row, Datu
     Datum value;
     SQL_RETURN_IF_ERROR(EvalInto(*arg, context, row, &value));
     if (value.is_null()) continue;
-    const int c = best.is_null() ? 0 : CompareTyped(e.type.oid, value, best);
+    const int c = best.is_null() ? 0 : CompareTyped(e.type, value, best);
     if (best.is_null() || (e.kind == ExprKind::kGreatest ? c > 0 : c < 0)) best = std::move(value);
   }
   *out = std::move(best);
   return {};
 }
 
-// x IN (...), x = ANY (array) and their negations NOT IN and <> ALL over many constants: `value`
-// has them as well, each once and in order, a NULL last. The operators themselves go by
-// CompareTyped, so what is equal to them is found.
+// Returns whether the operator of an IN list, ANY or ALL agrees with CompareTyped() on the left
+// side's type, so that the items can be searched in that order.
+bool IsSearchable(const Expr& e) {
+  const Function& f = *e.function;
+  return f.op == (e.all ? "<>" : "=") && !IsRecordType(e.args[0]->type) &&
+         IsOrdered(e.args[0]->type) && IsBytewise(e.input_collation.get()) &&
+         (f.args[0] == f.args[1] ||
+          (f.fast != kFastNone && FindType(f.args[0])->category == TypeCategory::kNumeric));
+}
+
+// Returns the items in order, each once, a null last.
+Datum SortedItems(const Type& type, std::vector<Datum> items) {
+  std::sort(items.begin(), items.end(), [&type](const Datum& a, const Datum& b) {
+    return CompareForSort(type, a, b, false, false) < 0;
+  });
+  items.erase(
+      std::unique(items.begin(), items.end(),
+                  [&type](const Datum& a, const Datum& b) { return NotDistinct(type, a, b); }),
+      items.end());
+  return Datum::Array(type.oid, std::move(items));
+}
+
+// Gives an IN list, ANY or ALL over many constants their SortedItems() as its `value`.
 void SortItems(Expr* e) {
   const bool list = e->kind == ExprKind::kInList;
   if (!list && e->kind != ExprKind::kAnyAll) return;
   e->value = Datum();
-  if (e->function->op != (e->all ? "<>" : "=")) return;
   std::vector<Datum> items;
   for (size_t i = 1; i < e->args.size(); ++i) {
     const Expr& arg = *e->args[i];
@@ -200,21 +239,26 @@ void SortItems(Expr* e) {
       items = arg.value.array_value().elements;
     }
   }
-  if (items.size() < kSortedItemsMin) return;
-  const TypeOid type = e->function->args[0];
-  std::sort(items.begin(), items.end(), [type](const Datum& a, const Datum& b) {
-    return CompareForSort(type, a, b, false, false) < 0;
-  });
-  items.erase(
-      std::unique(items.begin(), items.end(),
-                  [type](const Datum& a, const Datum& b) { return NotDistinct(type, a, b); }),
-      items.end());
-  e->value = Datum::Array(type, std::move(items));
+  if (items.size() < kSortedItemsMin || !IsSearchable(*e)) return;
+  e->value = SortedItems(e->args[0]->type, std::move(items));
 }
 
-Datum FindAmongItems(const Expr& e, const Datum& left) {
-  const std::vector<Datum>& items = e.value.array_value().elements;
-  const TypeOid type = e.function->args[0];
+// Returns the SortedItems() of an array that the node meets again, as that of `= ANY($1)`; null
+// the first time, since an array that differs from row to row is not worth sorting.
+Datum SortedItemsOfRepeated(const Expr& e, EvalContext& context, const Datum& array) {
+  if (array.array_value().elements.size() < kSortedItemsMin) return {};
+  CachedResult& cached = CachedResultOf(e, context);
+  if (!cached.IsFor(e, array)) {
+    cached.Set(e, array, Datum());
+  } else if (cached.output.is_null() && IsSearchable(e)) {
+    cached.output = SortedItems(e.args[0]->type, array.array_value().elements);
+  }
+  return cached.output;
+}
+
+Datum FindAmongItems(const Expr& e, const Datum& sorted, const Datum& left) {
+  const std::vector<Datum>& items = sorted.array_value().elements;
+  const Type& type = e.args[0]->type;
   const bool has_null = items.back().is_null();
   const auto end = items.end() - (has_null ? 1 : 0);
   if (left.is_null()) return Datum();
@@ -229,7 +273,7 @@ SqlStatus EvalInList(const Expr& e, EvalContext& context, const Datum* row, Datu
   Datum left;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &left));
   if (!e.value.is_null()) {
-    *out = FindAmongItems(e, left);
+    *out = FindAmongItems(e, e.value, left);
     return {};
   }
   bool unknown = false;
@@ -252,12 +296,16 @@ SqlStatus EvalAnyAll(const Expr& e, EvalContext& context, const Datum* row, Datu
   Datum left, array;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &left));
   if (!e.value.is_null()) {
-    *out = FindAmongItems(e, left);
+    *out = FindAmongItems(e, e.value, left);
     return {};
   }
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[1], context, row, &array));
   *out = Datum();
   if (array.is_null()) return {};
+  if (const Datum sorted = SortedItemsOfRepeated(e, context, array); !sorted.is_null()) {
+    *out = FindAmongItems(e, sorted, left);
+    return {};
+  }
   bool unknown = false;
   for (const Datum& element : array.array_value().elements) {
     Datum result;
@@ -273,34 +321,50 @@ SqlStatus EvalAnyAll(const Expr& e, EvalContext& context, const Datum* row, Datu
   return {};
 }
 
-SqlStatus EvalArrayCast(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
-  Datum array;
-  SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &array));
-  *out = Datum();
-  if (array.is_null()) return {};
-  const TypeInfo* info = FindType(e.type.oid);
+SqlResult<Datum> ConvertArray(const Expr& e, EvalContext& context, const Datum& array) {
   std::vector<Datum> elements;
-  const Datum* const saved = context.case_value;
   for (const Datum& element : array.array_value().elements) {
-    Datum value;
-    context.case_value = &element;
-    SqlStatus status = EvalInto(*e.args[1], context, row, &value);
-    context.case_value = saved;
-    SQL_RETURN_IF_ERROR(std::move(status));
-    elements.push_back(std::move(value));
+    SQL_RETURN_IF_ERROR(
+        EvalWithValue(*e.args[1], element, context, nullptr, &elements.emplace_back()));
   }
-  *out = Datum::Array(info != nullptr ? info->element : 0, std::move(elements));
-  return {};
+  return Datum::Array(ElementType(e.type).oid, std::move(elements), array.array_value().shape);
 }
 
-SqlStatus EvalIoCast(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+SqlResult<Datum> ConvertByText(const Expr& e, EvalContext& context, const Datum& value) {
+  const IoContext io = IoOf(context);
+  return TextInput(e.type, ToText(e.args[0]->type, value, io), io);
+}
+
+// Evaluates kArrayCast and kIoCast. A literal or a parameter is converted once a statement.
+SqlStatus EvalConversion(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum value;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &value));
   *out = Datum();
   if (value.is_null()) return {};
-  const IoContext io = IoOf(context);
-  std::string text = ToText(e.args[0]->type, value, io);
-  SQL_ASSIGN_OR_RETURN(*out, TextInput({e.type.oid, -1}, text, io));
+  const Expr* source = &e;
+  while (source->args.size() == 1 || source->kind == ExprKind::kArrayCast)
+    source = source->args[0].get();
+  const bool repeats = source->kind == ExprKind::kConst || source->kind == ExprKind::kParam;
+  if (repeats && CachedResultOf(e, context).IsFor(e, value)) {
+    *out = CachedResultOf(e, context).output;
+    return {};
+  }
+  SQL_ASSIGN_OR_RETURN(*out, e.kind == ExprKind::kArrayCast ? ConvertArray(e, context, value)
+                                                            : ConvertByText(e, context, value));
+  if (repeats) CachedResultOf(e, context).Set(e, value, *out);
+  return {};
+}
+
+SqlStatus EvalIsNull(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+  Datum value;
+  SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &value));
+  const auto holds = [&e](const Datum& each) { return each.is_null() != e.negated; };
+  if (e.all && !value.is_null()) {
+    const std::vector<Datum>& fields = value.record_value().fields;
+    *out = Datum::Bool(std::all_of(fields.begin(), fields.end(), holds));
+  } else {
+    *out = Datum::Bool(holds(value));
+  }
   return {};
 }
 
@@ -310,66 +374,8 @@ SqlStatus EvalNullIf(const Expr& e, EvalContext& context, const Datum* row, Datu
   if (out->is_null()) return {};
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[1], context, row, &right));
   if (right.is_null()) return {};
-  // args[2], when there, is args[0] converted for the comparison over kCaseValue.
-  Datum left = *out;
-  if (e.args.size() > 2) {
-    const Datum* const saved = context.case_value;
-    context.case_value = out;
-    SqlStatus status = EvalInto(*e.args[2], context, row, &left);
-    context.case_value = saved;
-    SQL_RETURN_IF_ERROR(std::move(status));
-  }
-  SQL_RETURN_IF_ERROR(Compare(e, context, left, right, &equal));
+  SQL_RETURN_IF_ERROR(Compare(e, context, *out, right, &equal));
   if (equal.is_true()) *out = Datum();
-  return {};
-}
-
-SqlStatus EvalArray(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
-  std::vector<Datum> elements(e.args.size());
-  for (size_t i = 0; i < elements.size(); ++i) {
-    SQL_RETURN_IF_ERROR(EvalInto(*e.args[i], context, row, &elements[i]));
-  }
-  const TypeInfo* info = FindType(e.type.oid);
-  *out = Datum::Array(info != nullptr ? info->element : 0, std::move(elements));
-  return {};
-}
-
-SqlStatus EvalSubscript(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
-  Datum array, index;
-  SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &array));
-  SQL_RETURN_IF_ERROR(EvalInto(*e.args[1], context, row, &index));
-  *out = Datum();
-  if (array.is_null() || index.is_null()) return {};
-  const auto& elements = array.array_value().elements;
-  const TypeOid type = e.args[0]->type.oid;
-  const int64_t first = type == oid::kInt2Vector || type == oid::kOidVector ? 0 : 1;
-  const int64_t at = index.int_value() - first;
-  if (at >= 0 && at < static_cast<int64_t>(elements.size()))
-    *out = elements[static_cast<size_t>(at)];
-  return {};
-}
-
-SqlStatus EvalRowValue(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
-  std::string text = "(";
-  for (size_t i = 0; i < e.args.size(); ++i) {
-    Datum value;
-    SQL_RETURN_IF_ERROR(EvalInto(*e.args[i], context, row, &value));
-    if (i > 0) text += ',';
-    if (value.is_null()) continue;
-    const std::string field = ToText(e.args[i]->type, value, IoOf(context));
-    const bool quote = field.empty() || field.find_first_of("\",\\() \t\n\r") != std::string::npos;
-    if (!quote) {
-      text += field;
-      continue;
-    }
-    text += '"';
-    for (char c : field) {
-      if (c == '"' || c == '\\') text += c;
-      text += c;
-    }
-    text += '"';
-  }
-  *out = Datum::String(text + ")");
   return {};
 }
 
@@ -413,12 +419,8 @@ SqlStatus EvalInto(const Expr& e, EvalContext& context, const Datum* row, Datum*
       SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, out));
       if (!out->is_null()) *out = Datum::Bool(!out->bool_value());
       return {};
-    case ExprKind::kIsNull: {
-      Datum value;
-      SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &value));
-      *out = Datum::Bool(value.is_null() != e.negated);
-      return {};
-    }
+    case ExprKind::kIsNull:
+      return EvalIsNull(e, context, row, out);
     case ExprKind::kBooleanTest:
       return EvalBooleanTest(e, context, row, out);
     case ExprKind::kDistinct:
@@ -442,13 +444,13 @@ SqlStatus EvalInto(const Expr& e, EvalContext& context, const Datum* row, Datum*
     case ExprKind::kAnyAll:
       return EvalAnyAll(e, context, row, out);
     case ExprKind::kRelabel:
+    case ExprKind::kCollate:
       return EvalInto(*e.args[0], context, row, out);
     case ExprKind::kTypmod:
       return EvalTypmod(e, context, row, out);
     case ExprKind::kIoCast:
-      return EvalIoCast(e, context, row, out);
     case ExprKind::kArrayCast:
-      return EvalArrayCast(e, context, row, out);
+      return EvalConversion(e, context, row, out);
     case ExprKind::kCaseValue:
       BOREALIS_CHECK(context.case_value != nullptr);
       *out = *context.case_value;
@@ -457,13 +459,45 @@ SqlStatus EvalInto(const Expr& e, EvalContext& context, const Datum* row, Datum*
       if (context.subplans == nullptr) return FeatureNotSupported("a subquery here");
       return context.subplans->RunSubplan(e, context, row, out);
     case ExprKind::kArray:
-      return EvalArray(e, context, row, out);
     case ExprKind::kSubscript:
-      return EvalSubscript(e, context, row, out);
     case ExprKind::kRowValue:
-      return EvalRowValue(e, context, row, out);
+    case ExprKind::kSlice:
+    case ExprKind::kField:
+    case ExprKind::kAssignSubscript:
+    case ExprKind::kAssignSlice:
+    case ExprKind::kAssignField:
+    case ExprKind::kDomainCheck:
+    case ExprKind::kLet:
+      return EvalStructured(e, context, row, out);
   }
   return InternalError("unknown expression");
+}
+
+SqlStatus CompareSubplanRow(const Expr& subplan, EvalContext& context, const Datum* left,
+                            const Datum* right, Datum* out) {
+  if (subplan.args.size() == 1) return Compare(subplan, context, left[0], right[0], out);
+  const std::string_view op = subplan.function->op;
+  const bool ordering = op != "=" && op != "<>";
+  const Type boolean{oid::kBool, -1};
+  *out = Datum::Bool(op == "=" || op == "<=" || op == ">=");  // if all pairs are equal
+  for (size_t i = 0; i < subplan.args.size(); ++i) {
+    if (left[i].is_null() || right[i].is_null()) {
+      *out = Datum();
+      if (ordering) return {};
+      continue;
+    }
+    CallInfo call{context, *subplan.row_functions[i], std::span(subplan.args).subspan(i, 1),
+                  boolean, subplan.args[i]->type.collation.get()};
+    const Datum pair[] = {left[i], right[i]}, swapped[] = {right[i], left[i]};
+    Datum holds, reverse;
+    SQL_RETURN_IF_ERROR(call.function.body(call, pair, 2, &holds));
+    // An ordering operator gives the same both ways only for equal values.
+    if (ordering) SQL_RETURN_IF_ERROR(call.function.body(call, swapped, 2, &reverse));
+    if (ordering ? holds.is_true() == reverse.is_true() : holds.is_true() == (op == "=")) continue;
+    *out = holds;
+    return {};
+  }
+  return {};
 }
 
 SqlStatus EvalPredicate(const Expr& expr, EvalContext& context, const Datum* row, bool* out) {
@@ -491,7 +525,17 @@ void SimplifyJunction(ExprPtr* expr) {
   *expr = stop ? MakeOr(std::move(kept)) : MakeAnd(std::move(kept));
 }
 
+// Returns whether the result may depend on the database's locale, which folding does not know.
+bool NeedsDefaultCollation(const Expr& e) {
+  if (e.function == nullptr || e.is_cast || e.input_collation != nullptr) return false;
+  return std::any_of(e.args.begin(), e.args.end(), [](const ExprPtr& arg) {
+    if (arg->value.kind() != DatumKind::kString || !IsCollatable(arg->type)) return false;
+    return Utf8Length(arg->value.string_value()) != arg->value.string_value().size();
+  });
+}
+
 bool AllArgsConst(const Expr& e) {
+  if (e.kind == ExprKind::kArrayCast) return e.args[0]->kind == ExprKind::kConst;
   for (const ExprPtr& arg : e.args) {
     if (arg->kind != ExprKind::kConst) return false;
   }
@@ -506,6 +550,7 @@ void FoldConstants(ExprPtr* expr) {
   for (ExprPtr& arg : e.args) FoldConstants(&arg);
   if (e.kind == ExprKind::kAnd || e.kind == ExprKind::kOr) return SimplifyJunction(expr);
   if (e.kind == ExprKind::kRowValue || !AllArgsConst(e) || !IsConstant(e)) return SortItems(&e);
+  if (NeedsDefaultCollation(e)) return;
   EvalContext context;
   Datum value;
   if (!EvalInto(e, context, nullptr, &value).ok()) return;

@@ -1,13 +1,15 @@
 #include "common/sql/expr.h"
 
+#include "common/sql/collation.h"
 #include "common/sql/functions.h"
-#include "common/sql/io.h"
+#include "common/sql/types/core_types.h"
+#include "common/sql/user_types.h"
 
 namespace borealis::sql {
 
 ExprPtr MakeConst(Type type, Datum value) {
   auto e = std::make_unique<Expr>(ExprKind::kConst);
-  e->type = type;
+  e->type = std::move(type);
   e->value = std::move(value);
   return e;
 }
@@ -16,19 +18,19 @@ ExprPtr MakeBool(bool value) {
   return MakeConst({oid::kBool, -1}, Datum::Bool(value));
 }
 ExprPtr MakeNull(Type type) {
-  return MakeConst(type, Datum());
+  return MakeConst(std::move(type), Datum());
 }
 
 ExprPtr MakeColumn(uint32_t slot, Type type) {
   auto e = std::make_unique<Expr>(ExprKind::kColumn);
-  e->type = type;
+  e->type = std::move(type);
   e->slot = slot;
   return e;
 }
 
 ExprPtr MakeOuterColumn(uint32_t level, uint32_t slot, Type type) {
   auto e = std::make_unique<Expr>(ExprKind::kOuterColumn);
-  e->type = type;
+  e->type = std::move(type);
   e->level = level;
   e->slot = slot;
   return e;
@@ -36,14 +38,14 @@ ExprPtr MakeOuterColumn(uint32_t level, uint32_t slot, Type type) {
 
 ExprPtr MakeParam(uint32_t slot, Type type) {
   auto e = std::make_unique<Expr>(ExprKind::kParam);
-  e->type = type;
+  e->type = std::move(type);
   e->slot = slot;
   return e;
 }
 
 ExprPtr MakeCall(const Function* function, std::vector<ExprPtr> args, Type type) {
   auto e = std::make_unique<Expr>(ExprKind::kCall);
-  e->type = type;
+  e->type = std::move(type);
   e->function = function;
   e->args = std::move(args);
   return e;
@@ -83,12 +85,32 @@ ExprPtr MakeNot(ExprPtr arg) {
   return e;
 }
 
+ExprPtr MakeUnary(ExprKind kind, ExprPtr arg, Type type) {
+  auto e = std::make_unique<Expr>(kind);
+  e->type = std::move(type);
+  e->location = arg->location;
+  e->args.push_back(std::move(arg));
+  return e;
+}
+
+ExprPtr MakeCaseValue(Type type) {
+  auto e = std::make_unique<Expr>(ExprKind::kCaseValue);
+  e->type = std::move(type);
+  return e;
+}
+
 ExprPtr Clone(const Expr& expr) {
   auto e = std::make_unique<Expr>(expr.kind);
   e->type = expr.type;
   e->negated = expr.negated;
   e->all = expr.all;
   e->explicit_cast = expr.explicit_cast;
+  e->is_cast = expr.is_cast;
+  e->explicit_collation = expr.explicit_collation;
+  e->collation_conflict = expr.collation_conflict;
+  e->input_collation = expr.input_collation;
+  e->row_functions = expr.row_functions;
+  e->hooks = expr.hooks;
   e->subplan_kind = expr.subplan_kind;
   e->test = expr.test;
   e->slot = expr.slot;
@@ -103,9 +125,10 @@ ExprPtr Clone(const Expr& expr) {
 
 bool Equal(const Expr& a, const Expr& b) {
   if (a.kind != b.kind || !(a.type == b.type) || a.negated != b.negated || a.all != b.all ||
-      a.explicit_cast != b.explicit_cast || a.subplan_kind != b.subplan_kind || a.test != b.test ||
-      a.slot != b.slot || a.level != b.level || a.function != b.function ||
-      a.args.size() != b.args.size() || !Identical(a.value, b.value)) {
+      (a.kind == ExprKind::kTypmod && a.explicit_cast != b.explicit_cast) ||
+      a.subplan_kind != b.subplan_kind || a.test != b.test || a.slot != b.slot ||
+      a.level != b.level || a.function != b.function || a.args.size() != b.args.size() ||
+      !Identical(a.value, b.value)) {
     return false;
   }
   for (size_t i = 0; i < a.args.size(); ++i) {
@@ -134,6 +157,18 @@ void Rewrite(ExprPtr* expr, const std::function<void(ExprPtr*)>& rewrite) {
 
 namespace {
 
+// Returns whether a conversion through text depends on the settings or the catalog.
+bool DependsOnSession(const Expr& cast) {
+  const auto depends = [](const Type& type) {
+    const TypeInfo* info = FindType(type);
+    return info == nullptr || type.definition != nullptr || HasStableLiterals(type) ||
+           info->kind == DatumKind::kDouble || info->kind >= DatumKind::kInterval ||
+           info->category == TypeCategory::kDateTime || type.oid == oid::kBytea;
+  };
+  return depends(cast.args[0]->type) || HasStableLiterals(cast.type) ||
+         cast.type.definition != nullptr;
+}
+
 template <typename Predicate>
 bool Any(const Expr& expr, const Predicate& predicate) {
   if (predicate(expr)) return true;
@@ -146,6 +181,10 @@ bool Any(const Expr& expr, const Predicate& predicate) {
 }  // namespace
 
 bool IsConstant(const Expr& expr) {
+  if (expr.kind == ExprKind::kArrayCast) {
+    const auto checks = [](const Expr& e) { return e.kind == ExprKind::kDomainCheck; };
+    return IsConstant(*expr.args[0]) && IsImmutable(*expr.args[1]) && !Any(*expr.args[1], checks);
+  }
   return !Any(expr, [](const Expr& e) {
     switch (e.kind) {
       case ExprKind::kColumn:
@@ -153,13 +192,27 @@ bool IsConstant(const Expr& expr) {
       case ExprKind::kParam:
       case ExprKind::kSubplan:
       case ExprKind::kCaseValue:
+      case ExprKind::kDomainCheck:
         return true;
-      // Conversions by text can depend on the session: reg* names, 'now'.
       case ExprKind::kIoCast:
-        return !IsStringType(e.args[0]->type.oid) || !IsStringType(e.type.oid);
+        return DependsOnSession(e);
       default:
         return e.function != nullptr && e.function->volatility != Volatility::kImmutable;
     }
+  });
+}
+
+bool IsImmutable(const Expr& expr) {
+  return !Any(expr, [](const Expr& e) {
+    if (e.kind == ExprKind::kIoCast) {
+      // A literal counts as the value that it has when the expression is defined.
+      const TypeOid from = e.args[0]->type.oid;
+      const bool immutable_output =
+          from == oid::kFloat4 || from == oid::kFloat8 || from == oid::kBytea;
+      return e.args[0]->kind != ExprKind::kConst && !immutable_output && DependsOnSession(e);
+    }
+    return e.kind == ExprKind::kParam || e.kind == ExprKind::kSubplan ||
+           (e.function != nullptr && e.function->volatility != Volatility::kImmutable);
   });
 }
 
@@ -199,7 +252,7 @@ std::string List(const Expr& e, const Namer& namer, size_t from, std::string_vie
 }
 
 std::string ConstText(const Expr& e) {
-  if (e.value.is_null()) return "NULL::" + FormatType(e.type.oid, e.type.typmod);
+  if (e.value.is_null()) return "NULL::" + FormatType(e.type);
   const std::string text = ToText(e.type, e.value);
   switch (e.type.oid) {
     case oid::kBool:
@@ -209,18 +262,37 @@ std::string ConstText(const Expr& e) {
     case oid::kNumeric:
       return text[0] == '-' || text[0] == 'N' ? "'" + text + "'::numeric" : text;
     default:
-      return QuoteLiteral(text) + "::" + FormatType(e.type.oid, e.type.typmod);
+      return QuoteLiteral(text) + "::" + FormatType(e.type);
   }
 }
 
 std::string CallText(const Expr& e, const Namer& namer) {
   const Function& f = *e.function;
+  if (e.is_cast) return "(" + ToString(*e.args[0], namer) + ")::" + FormatType(e.type);
   if (!f.op.empty() && e.args.size() == 2) {
     return "(" + ToString(*e.args[0], namer) + " " + std::string(f.op) + " " +
            ToString(*e.args[1], namer) + ")";
   }
   if (!f.op.empty()) return "(" + std::string(f.op) + " " + ToString(*e.args[0], namer) + ")";
   return std::string(f.name) + "(" + List(e, namer, 0, ", ") + ")";
+}
+
+// Prints a subscript, slice or field, and the assignment to it if there is one.
+std::string SelectionText(const Expr& e, const Namer& namer) {
+  const bool assigns = e.kind == ExprKind::kAssignSubscript || e.kind == ExprKind::kAssignSlice ||
+                       e.kind == ExprKind::kAssignField;
+  const bool slice = e.kind == ExprKind::kSlice || e.kind == ExprKind::kAssignSlice;
+  std::string out = ToString(*e.args[0], namer);
+  if (e.kind == ExprKind::kField || e.kind == ExprKind::kAssignField) {
+    const std::vector<RecordField>* fields = FieldsOf(e.args[0]->type);
+    out = "(" + out + ")." + (fields != nullptr ? QuoteIdentifier((*fields)[e.slot].name) : "?");
+  }
+  for (size_t i = 1; i + (assigns ? 1 : 0) < e.args.size(); ++i) {
+    out += slice && i % 2 == 0 ? ":" : "[";
+    if (e.args[i]->type.oid != oid::kVoid) out += ToString(*e.args[i], namer);
+    if (!slice || i % 2 == 0) out += "]";
+  }
+  return assigns ? out + " := " + ToString(*e.args.back(), namer) : out;
 }
 
 std::string CaseText(const Expr& e, const Namer& namer) {
@@ -286,7 +358,8 @@ std::string ToString(const Expr& e, const Namer& namer) {
     case ExprKind::kTypmod:
     case ExprKind::kIoCast:
     case ExprKind::kArrayCast:
-      return "(" + arg(0) + ")::" + FormatType(e.type.oid, e.type.typmod);
+    case ExprKind::kDomainCheck:
+      return "(" + arg(0) + ")::" + FormatType(e.type);
     case ExprKind::kCaseValue:
       return "CASE_VALUE";
     case ExprKind::kSubplan:
@@ -294,7 +367,18 @@ std::string ToString(const Expr& e, const Namer& namer) {
     case ExprKind::kArray:
       return "ARRAY[" + List(e, namer, 0, ", ") + "]";
     case ExprKind::kSubscript:
-      return arg(0) + "[" + arg(1) + "]";
+    case ExprKind::kSlice:
+    case ExprKind::kField:
+    case ExprKind::kAssignSubscript:
+    case ExprKind::kAssignSlice:
+    case ExprKind::kAssignField:
+      return SelectionText(e, namer);
+    case ExprKind::kCollate:
+      return "(" + arg(0) + " COLLATE " +
+             QuoteIdentifier(e.type.collation != nullptr ? e.type.collation->name : "default") +
+             ")";
+    case ExprKind::kLet:
+      return "(" + arg(1) + " FOR " + arg(0) + ")";
     case ExprKind::kRowValue:
       return "ROW(" + List(e, namer, 0, ", ") + ")";
   }

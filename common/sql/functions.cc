@@ -1,366 +1,81 @@
-// The registry and PostgreSQL's resolution of overloads (chapter 10 of its manual;
-// func_select_candidate() and oper() of its parser).
+// The registry of functions, operators and casts.
 #include "common/sql/functions.h"
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <unordered_map>
 
 #include "common/sql/functions_internal.h"
 
 namespace borealis::sql {
-
-Function& RegistryBuilder::Add(std::string_view name, std::vector<TypeOid> args, TypeOid result,
-                               FunctionBody body) {
-  Function f;
-  f.oid = next_oid_++;
-  f.name = name;
-  f.args = std::move(args);
-  f.result = result;
-  f.body = body;
-  functions.push_back(std::move(f));
-  return functions.back();
-}
-
-Function& RegistryBuilder::Stable(std::string_view name, std::vector<TypeOid> args, TypeOid result,
-                                  FunctionBody body) {
-  Function& f = Add(name, std::move(args), result, body);
-  f.volatility = sql::Volatility::kStable;
-  return f;
-}
-
-Function& RegistryBuilder::Volatile(std::string_view name, std::vector<TypeOid> args,
-                                    TypeOid result, FunctionBody body) {
-  Function& f = Add(name, std::move(args), result, body);
-  f.volatility = sql::Volatility::kVolatile;
-  return f;
-}
-
-Function& RegistryBuilder::Op(std::string_view op, std::string_view name, std::vector<TypeOid> args,
-                              TypeOid result, FunctionBody body, uint8_t fast) {
-  Function& f = Add(name, std::move(args), result, body);
-  f.op = op;
-  f.fast = fast;
-  return f;
-}
-
 namespace {
 
-using Candidates = std::vector<const Function*>;
+using FunctionIndex = std::unordered_map<std::string_view, std::vector<const Function*>>;
 
-struct Registry {
+std::vector<TypeOid> Generalized(std::vector<TypeOid> types) {
+  std::replace(types.begin(), types.end(), oid::kAnyCompatible, oid::kAnyElement);
+  std::replace(types.begin(), types.end(), oid::kAnyCompatibleArray, oid::kAnyArray);
+  return types;
+}
+
+struct FunctionTable {
+  RegistryBuilder builder;  // owns the interned names
   std::vector<Function> functions;
-  std::unordered_map<std::string_view, Candidates> by_name;
-  std::unordered_map<std::string_view, Candidates> by_op;
+  FunctionIndex by_name, by_op;
+  std::unordered_map<uint32_t, const Function*> by_id;
+  std::vector<CastEntry> casts;
+  std::map<std::pair<TypeOid, TypeOid>, CastEntry> cast_by_types;
 
-  Registry() {
-    RegistryBuilder builder;
-    AddArithmetic(&builder);
-    AddComparisons(&builder);
-    AddStrings(&builder);
-    AddPatterns(&builder);
-    AddTimes(&builder);
-    AddSystem(&builder);
-    AddLocks(&builder);
-    AddTableFunctions(&builder);
-    AddCastFunctions(&builder);
-    functions = std::move(builder.functions);
+  FunctionTable() {
+    RegisterAll(&builder);
+    // A family may refine a general definition, such as a comparison: the later one counts.
+    std::set<std::pair<std::string_view, std::vector<TypeOid>>> seen;
+    for (auto f = builder.functions.rbegin(); f != builder.functions.rend(); ++f) {
+      if (f->oid == 0) f->oid = FunctionId(f->name, f->args);
+      if (!f->default_values.empty()) f->defaults = static_cast<uint8_t>(f->default_values.size());
+      const bool new_name = seen.emplace(f->name, Generalized(f->args)).second;
+      const bool new_op = !f->op.empty() && seen.emplace(f->op, Generalized(f->args)).second;
+      if (!new_name && !new_op) continue;
+      functions.push_back(*f);
+      if (!new_op) functions.back().op = {};
+      if (!new_name) {
+        // One function serves two operators.
+        functions.back().name = builder.Intern(std::string(f->name) + std::string(f->op));
+        functions.back().oid = FunctionId(functions.back().name, f->args);
+      }
+    }
+    std::reverse(functions.begin(), functions.end());
     for (const Function& f : functions) {
       by_name[f.name].push_back(&f);
       if (!f.op.empty()) by_op[f.op].push_back(&f);
+      by_id.emplace(f.oid, &f);
     }
+    for (const CastEntry& cast : builder.casts) cast_by_types[{cast.from, cast.to}] = cast;
+    for (const auto& [types, cast] : cast_by_types) casts.push_back(cast);
   }
 };
 
-const Registry& GetRegistry() {
-  static const Registry* registry = new Registry;
-  return *registry;
+const FunctionTable& GetFunctionTable() {
+  static const FunctionTable* table = new FunctionTable;
+  return *table;
 }
 
-bool IsPolymorphic(TypeOid type) {
-  return type == oid::kAny || type == oid::kAnyArray || type == oid::kAnyElement ||
-         type == oid::kAnyNonArray;
+std::span<const Function* const> Overloads(const FunctionIndex& index, std::string_view name) {
+  const auto it = index.find(name);
+  if (it == index.end()) return {};
+  return it->second;
 }
 
-TypeOid ParameterAt(const Function& f, size_t i) {
-  return i < f.args.size() ? f.args[i] : f.args.back();
-}
-
-bool Accepts(const Function& f, size_t given) {
-  if (f.variadic) return given >= f.args.size();
-  return given <= f.args.size() && given + f.defaults >= f.args.size();
-}
-
-// Polymorphic parameters agree on one element type. *element stays 0 when none is known. What is
-// joined to an array, or looked for in it, may also be of a type that becomes its element's.
-bool PolymorphicTypes(const Function& f, std::span<const TypeOid> args, TypeOid* element) {
-  *element = 0;
-  for (size_t i = 0; i < args.size(); ++i) {
-    if (ParameterAt(f, i) != oid::kAnyArray || args[i] == oid::kUnknown) continue;
-    const TypeInfo* info = FindType(args[i]);
-    if (info == nullptr || info->element == 0) return false;
-    if (*element != 0 && *element != info->element) return false;
-    *element = info->element;
-  }
-  const bool of_array = *element != 0;
-  for (size_t i = 0; i < args.size(); ++i) {
-    const TypeOid wanted = ParameterAt(f, i);
-    if ((wanted != oid::kAnyElement && wanted != oid::kAnyNonArray) || args[i] == oid::kUnknown) {
-      continue;
-    }
-    const TypeInfo* info = FindType(args[i]);
-    if (wanted == oid::kAnyNonArray && info != nullptr && info->kind == DatumKind::kArray) {
-      return false;
-    }
-    if (*element == 0) *element = args[i];
-    const bool fits =
-        of_array ? CanCoerce(args[i], *element, CastContext::kImplicit) : args[i] == *element;
-    if (!fits) return false;
-  }
-  return true;
-}
-
-bool IsApplicable(const Function& f, std::span<const TypeOid> args) {
-  if (!Accepts(f, args.size())) return false;
-  for (size_t i = 0; i < args.size(); ++i) {
-    const TypeOid wanted = ParameterAt(f, i);
-    if (IsPolymorphic(wanted)) continue;
-    if (!CanCoerce(args[i], wanted, CastContext::kImplicit)) return false;
-  }
-  TypeOid element = 0;
-  return PolymorphicTypes(f, args, &element);
-}
-
-// Keeps the candidates with the highest score.
-template <typename Score>
-void KeepBest(Candidates* candidates, const Score& score) {
-  int best = -1;
-  Candidates kept;
-  for (const Function* f : *candidates) {
-    const int s = score(*f);
-    if (s > best) {
-      best = s;
-      kept.clear();
-    }
-    if (s == best) kept.push_back(f);
-  }
-  *candidates = std::move(kept);
-}
-
-TypeCategory CategoryOf(TypeOid type) {
-  const TypeInfo* info = FindType(type);
-  return info != nullptr ? info->category : TypeCategory::kUser;
-}
-
-// Rule 4e / 3e: what an unknown literal may be. False: the candidates disagree.
-bool NarrowUnknowns(std::span<const TypeOid> args, Candidates* candidates) {
-  for (size_t i = 0; i < args.size(); ++i) {
-    if (args[i] != oid::kUnknown) continue;
-    bool any_string = false, agree = true, any_preferred = false;
-    const TypeCategory first = CategoryOf(ParameterAt(*candidates->front(), i));
-    for (const Function* f : *candidates) {
-      const TypeCategory c = CategoryOf(ParameterAt(*f, i));
-      any_string = any_string || c == TypeCategory::kString;
-      agree = agree && c == first;
-    }
-    if (!any_string && !agree) return false;
-    const TypeCategory category = any_string ? TypeCategory::kString : first;
-    const auto fits = [&](const Function& f, bool preferred) {
-      const TypeInfo* info = FindType(ParameterAt(f, i));
-      return info != nullptr && info->category == category && (!preferred || info->preferred);
-    };
-    for (const Function* f : *candidates) any_preferred = any_preferred || fits(*f, true);
-    std::erase_if(*candidates, [&](const Function* f) { return !fits(*f, any_preferred); });
-  }
-  return true;
-}
-
-// Null when none or more than one is left; *ambiguous tells.
-const Function* SelectCandidate(std::span<const TypeOid> args, Candidates candidates,
-                                bool* ambiguous) {
-  *ambiguous = false;
-  std::erase_if(candidates, [&](const Function* f) { return !IsApplicable(*f, args); });
-  if (candidates.empty()) return nullptr;
-  if (candidates.size() == 1) return candidates[0];
-  KeepBest(&candidates, [&](const Function& f) {
-    int exact = 0;
-    for (size_t i = 0; i < args.size(); ++i) {
-      exact += args[i] != oid::kUnknown && ParameterAt(f, i) == args[i];
-    }
-    return exact;
-  });
-  if (candidates.size() == 1) return candidates[0];
-  KeepBest(&candidates, [&](const Function& f) {
-    int score = 0;
-    for (size_t i = 0; i < args.size(); ++i) {
-      if (args[i] == oid::kUnknown) continue;
-      const TypeInfo* info = FindType(ParameterAt(f, i));
-      score += ParameterAt(f, i) == args[i] ||
-               (info != nullptr && info->preferred && info->category == CategoryOf(args[i]));
-    }
-    return score;
-  });
-  if (candidates.size() == 1) return candidates[0];
-  Candidates before = candidates;
-  if (NarrowUnknowns(args, &candidates)) {
-    if (candidates.size() == 1) return candidates[0];
-    if (candidates.empty()) candidates = before;
-  } else {
-    candidates = before;
-  }
-  // The last rule: if all known arguments are of one type, take the unknown ones to be of it too.
-  TypeOid known = 0;
-  bool one = true;
-  for (TypeOid type : args) {
-    if (type == oid::kUnknown) continue;
-    if (known != 0 && known != type) one = false;
-    known = type;
-  }
-  if (known != 0 && one) {
-    const std::vector<TypeOid> same(args.size(), known);
-    Candidates fitting = candidates;
-    std::erase_if(fitting, [&](const Function* f) { return !IsApplicable(*f, same); });
-    if (fitting.size() == 1) return fitting[0];
-  }
-  *ambiguous = true;
-  return nullptr;
-}
-
-TypeOid ArrayOf(TypeOid element) {
-  const TypeInfo* info = FindType(element);
-  return info != nullptr && info->array != 0 ? info->array : oid::kTextArray;
-}
-
-ResolvedFunction Resolved(const Function* f, std::span<const TypeOid> args) {
-  ResolvedFunction out;
-  out.function = f;
-  TypeOid element = 0;
-  PolymorphicTypes(*f, args, &element);
-  if (element == 0) element = oid::kText;
-  const auto concrete = [&](TypeOid type, TypeOid given) {
-    switch (type) {
-      case oid::kAny:
-        return given == oid::kUnknown ? oid::kText : given;
-      case oid::kAnyElement:
-      case oid::kAnyNonArray:
-        return element;
-      case oid::kAnyArray:
-        return given != 0 && given != oid::kUnknown ? given : ArrayOf(element);
-      default:
-        return type;
-    }
-  };
-  for (size_t i = 0; i < args.size(); ++i)
-    out.arg_types.push_back(concrete(ParameterAt(*f, i), args[i]));
-  out.result = concrete(f->result, 0);
-  return out;
-}
-
-std::string TypeList(std::span<const TypeOid> args) {
-  std::string out;
-  for (TypeOid type : args) {
-    if (!out.empty()) out += ", ";
-    out += FormatType(type);
-  }
-  return out;
-}
-
-const Function* ExactMatch(const Candidates& candidates, std::span<const TypeOid> args) {
-  for (const Function* f : candidates) {
-    if (f->args.size() == args.size() && std::equal(args.begin(), args.end(), f->args.begin()))
-      return f;
-  }
-  return nullptr;
-}
-
-}  // namespace
-
-SqlResult<ResolvedFunction> ResolveFunction(std::string_view name, std::span<const TypeOid> args) {
-  const auto& by_name = GetRegistry().by_name;
-  const auto it = by_name.find(name);
-  const std::string signature = std::string(name) + "(" + TypeList(args) + ")";
-  if (it != by_name.end()) {
-    if (const Function* exact = ExactMatch(it->second, args)) return Resolved(exact, args);
-    bool ambiguous = false;
-    if (const Function* f = SelectCandidate(args, it->second, &ambiguous)) return Resolved(f, args);
-    if (ambiguous) {
-      return SqlStatus("42725", "function " + signature + " is not unique")
-          .WithHint(
-              "Could not choose a best candidate function. You might need to add explicit type "
-              "casts.");
-    }
-  }
-  return SqlStatus("42883", "function " + signature + " does not exist")
-      .WithHint(
-          "No function matches the given name and argument types. You might need to add explicit "
-          "type casts.");
-}
-
-SqlResult<ResolvedFunction> ResolveOperator(std::string_view op, TypeOid left, TypeOid right) {
-  if (op == "!=") op = "<>";
-  const auto& by_op = GetRegistry().by_op;
-  const auto it = by_op.find(op);
-  std::vector<TypeOid> args;
-  if (left != 0) args.push_back(left);
-  args.push_back(right);
-  if (it != by_op.end()) {
-    if (const Function* exact = ExactMatch(it->second, args)) return Resolved(exact, args);
-    if (args.size() == 2 && (left == oid::kUnknown) != (right == oid::kUnknown)) {
-      // An unknown literal is first taken to be of the other side's type.
-      const TypeOid known = left == oid::kUnknown ? right : left;
-      const TypeOid both[2] = {known, known};
-      if (const Function* exact = ExactMatch(it->second, both)) return Resolved(exact, both);
-      if (known == oid::kVarchar) {
-        const TypeOid texts[2] = {oid::kText, oid::kText};
-        if (const Function* exact = ExactMatch(it->second, texts)) return Resolved(exact, texts);
-      }
-    }
-    if (args.size() == 2 && left == oid::kUnknown && right == oid::kUnknown) {
-      const TypeOid texts[2] = {oid::kText, oid::kText};
-      if (const Function* exact = ExactMatch(it->second, texts)) return Resolved(exact, texts);
-    }
-    bool ambiguous = false;
-    Candidates candidates = it->second;
-    std::erase_if(candidates, [&](const Function* f) { return f->args.size() != args.size(); });
-    if (const Function* f = SelectCandidate(args, std::move(candidates), &ambiguous)) {
-      return Resolved(f, args);
-    }
-    if (ambiguous) {
-      const std::string text =
-          (left != 0 ? FormatType(left) + " " : "") + std::string(op) + " " + FormatType(right);
-      return SqlStatus("42725", "operator is not unique: " + text)
-          .WithHint(
-              "Could not choose a best candidate operator. You might need to add explicit type "
-              "casts.");
-    }
-  }
-  const std::string text =
-      (left != 0 ? FormatType(left) + " " : "") + std::string(op) + " " + FormatType(right);
-  return SqlStatus("42883", "operator does not exist: " + text)
-      .WithHint(
-          "No operator matches the given name and argument types. You might need to add explicit "
-          "type casts.");
-}
-
-std::span<const Function> AllFunctions() {
-  return GetRegistry().functions;
-}
-
-const Function* FindFunction(std::string_view name, std::span<const TypeOid> exact_args) {
-  const auto& by_name = GetRegistry().by_name;
-  const auto it = by_name.find(name);
-  return it == by_name.end() ? nullptr : ExactMatch(it->second, exact_args);
-}
-
-bool FunctionExists(std::string_view name) {
-  return GetRegistry().by_name.count(name) != 0;
-}
-
-namespace {
-
-const Function* OperatorOf(std::string_view op, TypeOid type) {
-  auto resolved = ResolveOperator(op, type, type);
+const Function* OperatorOf(std::string_view op, const Type& type) {
+  if (!IsOrdered(type)) return nullptr;
+  const Type both[] = {type, type};
+  auto resolved = ResolveOperator(op, both);
   return resolved.ok() ? resolved->function : nullptr;
+}
+
+SqlStatus RefuseSet(CallInfo&, const Datum*, size_t, Datum*) {
+  return SqlStatus("0A000", "set-valued function called in context that cannot accept a set");
 }
 
 constexpr std::string_view kPairs[][3] = {
@@ -372,11 +87,137 @@ constexpr std::string_view kPairs[][3] = {
 
 }  // namespace
 
-const Function* EqualityOf(TypeOid type) {
+Function& RegistryBuilder::Add(std::string_view name, std::vector<TypeOid> args, TypeOid result,
+                               FunctionBody body) {
+  Function& f = functions.emplace_back();
+  f.name = name;
+  f.args = std::move(args);
+  f.result = result;
+  f.body = body;
+  return f;
+}
+
+Function& RegistryBuilder::Stable(std::string_view name, std::vector<TypeOid> args, TypeOid result,
+                                  FunctionBody body) {
+  Function& f = Add(name, std::move(args), result, body);
+  f.volatility = Volatility::kStable;
+  return f;
+}
+
+Function& RegistryBuilder::Volatile(std::string_view name, std::vector<TypeOid> args,
+                                    TypeOid result, FunctionBody body) {
+  Function& f = Add(name, std::move(args), result, body);
+  f.volatility = Volatility::kVolatile;
+  return f;
+}
+
+Function& RegistryBuilder::Op(std::string_view op, std::string_view name, std::vector<TypeOid> args,
+                              TypeOid result, FunctionBody body, uint8_t fast) {
+  Function& f = Add(name, std::move(args), result, body);
+  f.op = op;
+  f.fast = fast;
+  return f;
+}
+
+Function& RegistryBuilder::Set(std::string_view name, std::vector<TypeOid> args, TypeOid result,
+                               TableFunctionBody open) {
+  Function& f = Stable(name, std::move(args), result, RefuseSet);
+  f.returns_set = true;
+  f.open = open;
+  return f;
+}
+
+Function& RegistryBuilder::Table(std::string_view name, std::vector<TypeOid> args,
+                                 std::vector<OutParameter> columns, TableFunctionBody open) {
+  Function& f =
+      Set(name, std::move(args), columns.size() == 1 ? columns[0].type : oid::kRecord, open);
+  f.columns = std::move(columns);
+  return f;
+}
+
+Function& RegistryBuilder::AddCast(TypeOid from, TypeOid to, CastContext context,
+                                   FunctionBody body) {
+  const TypeInfo* target = FindType(to);
+  BOREALIS_CHECK(target != nullptr);
+  Function& f = Add(target->name, {from}, to, body);
+  casts.push_back({from, to, context, {CastMethod::kFunction, &f}});
+  return f;
+}
+
+void RegistryBuilder::AddRelabel(TypeOid from, TypeOid to, CastContext context) {
+  casts.push_back({from, to, context, {CastMethod::kRelabel, nullptr}});
+}
+
+void RegistryBuilder::AddIoCast(TypeOid from, TypeOid to, CastContext context) {
+  casts.push_back({from, to, context, {CastMethod::kIo, nullptr}});
+}
+
+// FNV-1a, folded into [2^30, 2^31): a positive int4 far above the OIDs of user objects.
+uint32_t FunctionId(std::string_view name, std::span<const TypeOid> args) {
+  uint64_t hash = 0xcbf29ce484222325;
+  const auto mix = [&hash](uint64_t value) { hash = (hash ^ value) * 0x100000001b3; };
+  for (char c : name) mix(static_cast<uint8_t>(c));
+  mix(0);
+  for (TypeOid arg : args) {
+    mix(arg >> 8);
+    mix(arg & 0xff);
+  }
+  return (static_cast<uint32_t>(hash ^ hash >> 32) & 0x3fffffff) | 0x40000000;
+}
+
+std::span<const Function> AllFunctions() {
+  return GetFunctionTable().functions;
+}
+
+std::span<const Function* const> FunctionsNamed(std::string_view name) {
+  return Overloads(GetFunctionTable().by_name, name);
+}
+
+std::span<const Function* const> OperatorsNamed(std::string_view op) {
+  return Overloads(GetFunctionTable().by_op, op);
+}
+
+const Function* FindFunction(uint32_t id) {
+  const auto& by_id = GetFunctionTable().by_id;
+  const auto it = by_id.find(id);
+  return it == by_id.end() ? nullptr : it->second;
+}
+
+const Function* FindFunction(std::string_view name, std::span<const TypeOid> exact_args) {
+  for (const Function* f : FunctionsNamed(name)) {
+    if (std::equal(f->args.begin(), f->args.end(), exact_args.begin(), exact_args.end())) return f;
+  }
+  return nullptr;
+}
+
+bool FunctionExists(std::string_view name) {
+  return !FunctionsNamed(name).empty();
+}
+
+std::span<const CastEntry> AllCasts() {
+  return GetFunctionTable().casts;
+}
+
+const CastEntry* FindCastEntry(TypeOid from, TypeOid to) {
+  const auto& by_types = GetFunctionTable().cast_by_types;
+  const auto it = by_types.find({from, to});
+  return it == by_types.end() ? nullptr : &it->second;
+}
+
+const Function* EqualityOf(const Type& type) {
   return OperatorOf("=", type);
 }
-const Function* LessThanOf(TypeOid type) {
+
+const Function* LessThanOf(const Type& type) {
   return OperatorOf("<", type);
+}
+
+const Function* EqualityOf(TypeOid type) {
+  return EqualityOf(Type{type, -1});
+}
+
+const Function* LessThanOf(TypeOid type) {
+  return LessThanOf(Type{type, -1});
 }
 
 std::string_view CommutedOperator(std::string_view op) {

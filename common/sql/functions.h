@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/sql/aggregates.h"
 #include "common/sql/datum.h"
 #include "common/sql/error.h"
 #include "common/sql/expr.h"
@@ -21,16 +22,53 @@ struct CallInfo {
   const Function& function;
   std::span<const ExprPtr>
       args;  // the argument expressions: their types, for polymorphic functions
-  Type result;
+  const Type& result;
+  const Collation* collation =
+      nullptr;                  // to compare and fold text by; null: the database's default
+  bool variadic_array = false;  // the call passed a VARIADIC array, which has been expanded
 };
 
 // args: `n` values, n = the number of arguments of the call. A strict function sees no null. *out
 // is null on entry.
 using FunctionBody = SqlStatus (*)(CallInfo& call, const Datum* args, size_t n, Datum* out);
 
+// ---- set-returning functions
+struct TableFunctionColumn {
+  std::string name;
+  Type type;
+};
+// Iterates the rows of one call.
+class TableFunctionRows {
+ public:
+  virtual ~TableFunctionRows() = default;
+  // False at the end; fills `row` (resized to the columns).
+  virtual SqlResult<bool> Next(Row* row) = 0;
+};
+using TableFunctionRowsPtr = std::unique_ptr<TableFunctionRows>;
+// Returns an iterator over rows that are known at once.
+TableFunctionRowsPtr MakeFixedRows(std::vector<Row> rows);
+
+// One call of a set-returning function. Only `context` outlives the opening.
+struct TableCall {
+  EvalContext& context;
+  const Function& function;
+  std::vector<Datum> args;  // a strict function sees no null
+  std::span<const Type> arg_types;
+  // What each row must have: TableFunctionColumns(), or the caller's column definition list.
+  std::span<const TableFunctionColumn> columns;
+  const Collation* collation = nullptr;
+};
+using TableFunctionBody = SqlResult<TableFunctionRowsPtr> (*)(TableCall& call);
+
+struct OutParameter {
+  std::string_view name;
+  TypeOid type = 0;  // may be polymorphic
+};
+
 struct Function {
-  uint32_t oid =
-      0;  // PostgreSQL's pg_proc OID where it matters, else a number of our own from 90000 on
+  // Unless the definition sets PostgreSQL's, a hash of the name and the argument types: it is the
+  // same in every build that has the function.
+  uint32_t oid = 0;
   std::string_view name;      // "lower"; of an operator: its implementing name, "int4pl"
   std::string_view op;        // "+" when it is an operator
   std::vector<TypeOid> args;  // a prefix operator has one
@@ -43,6 +81,15 @@ struct Function {
   FunctionBody body = nullptr;
   // Inlined by the evaluator for speed; 0 = none. See eval.cc.
   uint8_t fast = 0;
+  // The parameters' names, for calls in named notation; may be empty.
+  std::vector<std::string_view> arg_names = {};
+  // The values of the last parameters as literals, for a body that wants all of its arguments.
+  // `defaults` is then set from it.
+  std::vector<std::string_view> default_values = {};
+  // OUT parameters. With several, `result` is record. A function that returns record and has none
+  // needs a column definition list, which reaches it as CallInfo::result or TableCall::columns.
+  std::vector<OutParameter> columns = {};
+  TableFunctionBody open = nullptr;  // of a set-returning function
 };
 
 // ---- look-up, PostgreSQL's chapter 10
@@ -50,7 +97,32 @@ struct ResolvedFunction {
   const Function* function = nullptr;
   std::vector<TypeOid> arg_types;  // what each given argument must be coerced to; one each
   TypeOid result = 0;              // polymorphic ones resolved
+  // The same, with the definitions of user-defined types and records.
+  std::vector<Type> parameter_types = {};
+  Type result_type = {};
+  // Of a call in named notation: the parameter that each given argument is for.
+  std::vector<size_t> positions = {};
 };
+
+// How a call spells its arguments.
+struct CallNotation {
+  std::span<const std::string> names = {};  // of each argument, "" if positional; or empty
+  bool variadic = false;                    // the last argument is marked VARIADIC
+};
+SqlResult<ResolvedFunction> ResolveFunction(std::string_view name, std::span<const Type> args,
+                                            const CallNotation& notation = {});
+// Chooses among signatures that are not in the registry, such as those of aggregates.
+SqlResult<ResolvedFunction> ResolveAmong(std::string_view name,
+                                         std::span<const Function* const> candidates,
+                                         std::span<const Type> args,
+                                         const CallNotation& notation = {});
+// `args` has one type for a prefix operator, else two.
+SqlResult<ResolvedFunction> ResolveOperator(std::string_view op, std::span<const Type> args);
+// Returns the id that a function of this signature has.
+uint32_t FunctionId(std::string_view name, std::span<const TypeOid> args);
+const Function* FindFunction(uint32_t id);
+std::span<const Function* const> FunctionsNamed(std::string_view name);
+std::span<const Function* const> OperatorsNamed(std::string_view op);
 
 // `schema` empty or "pg_catalog". An argument type kUnknown is an untyped literal or parameter.
 // 42883 with PostgreSQL's message and HINT, 42725 when ambiguous.
@@ -64,6 +136,8 @@ bool FunctionExists(std::string_view name);
 // The "=" (or "<") of a type with itself; null if it has none.
 const Function* EqualityOf(TypeOid type);
 const Function* LessThanOf(TypeOid type);
+const Function* EqualityOf(const Type& type);
+const Function* LessThanOf(const Type& type);
 // A comparison operator's commuted form ("<" -> ">") and negator; empty if none.
 std::string_view CommutedOperator(std::string_view op);
 std::string_view NegatedOperator(std::string_view op);
@@ -79,84 +153,29 @@ struct Cast {
 // kNone when there is no such cast in that context. Equal types: kRelabel. Arrays: not here
 // (coerce.h).
 Cast FindCast(TypeOid from, TypeOid to, CastContext context);
+// The same for two types that are not domains.
+Cast FindScalarCast(const Type& from, const Type& to, CastContext context);
 bool CanCoerce(TypeOid from, TypeOid to, CastContext context);
+// Also knows domains, enums, arrays and records.
+bool CanCoerce(const Type& from, const Type& to, CastContext context);
 struct CastEntry {
   TypeOid from, to;
   CastContext context;
   Cast cast;
 };
 std::span<const CastEntry> AllCasts();  // pg_cast
+const CastEntry* FindCastEntry(TypeOid from, TypeOid to);
 
-// ---- aggregates
-enum class AggregateKind : uint8_t {
-  kCountStar,
-  kCount,
-  kSumInt8,
-  kSumNumeric,
-  kSumInt8AsNumeric,
-  kSumDouble,
-  kAvgNumeric,
-  kAvgDouble,
-  kMin,
-  kMax,
-  kBoolAnd,
-  kBoolOr,
-  kStringAgg,
-  kArrayAgg,
-  kStddev,
-  kVariance,
-  kStddevPop,
-  kVariancePop,  // of numerics and integers as well, by the result's type
-};
-struct Aggregate {
-  uint32_t oid = 0;
-  std::string_view name;
-  std::vector<TypeOid> args;
-  TypeOid result = 0;
-  AggregateKind kind = AggregateKind::kCount;
-};
-struct ResolvedAggregate {
-  const Aggregate* aggregate = nullptr;
-  std::vector<TypeOid> arg_types;
-  TypeOid result = 0;
-};
-bool IsAggregate(std::string_view name);
-// count(*): star. Errors as ResolveFunction's.
-SqlResult<ResolvedAggregate> ResolveAggregate(std::string_view name, bool star,
-                                              std::span<const TypeOid> args);
-std::span<const Aggregate> AllAggregates();
-
-// The state of one aggregate over one group. DISTINCT, FILTER and ORDER BY are the executor's.
-class AggregateState {
- public:
-  virtual ~AggregateState() = default;
-  virtual SqlStatus Add(const Datum* args) = 0;
-  // May be called once.
-  virtual SqlResult<Datum> Finish() = 0;
-  virtual size_t memory_bytes() const { return 64; }
-};
-// arg_types: as resolved.
-std::unique_ptr<AggregateState> MakeAggregateState(const Aggregate& aggregate,
-                                                   std::span<const TypeOid> arg_types);
-
-// ---- table functions: generate_series, unnest and the like
-struct TableFunctionColumn {
-  std::string name;
-  Type type;
-};
-// Iterates the rows of one call.
-class TableFunctionRows {
- public:
-  virtual ~TableFunctionRows() = default;
-  // False at the end; fills `row` (resized to the columns).
-  virtual SqlResult<bool> Next(Row* row) = 0;
-};
+// ---- calling set-returning functions
 bool IsTableFunction(std::string_view name);
-// Its columns for resolved argument types (the function has returns_set).
+// Returns the columns of a call in FROM: the OUT parameters, or the fields of a composite result,
+// or one column named after the function. Empty if the call needs a column definition list.
+std::vector<TableFunctionColumn> TableFunctionColumns(const ResolvedFunction& resolved);
+// Starts a call. unnest takes several arrays too: each gives its columns.
+SqlResult<TableFunctionRowsPtr> OpenTableFunction(TableCall call);
+// The same two for built-in types and without a session.
 std::vector<TableFunctionColumn> TableFunctionColumns(const Function& function, TypeOid result);
-// unnest takes several arrays too: each is a column.
-SqlResult<std::unique_ptr<TableFunctionRows>> OpenTableFunction(const Function& function,
-                                                                std::vector<Datum> args,
-                                                                std::span<const TypeOid> arg_types);
+SqlResult<TableFunctionRowsPtr> OpenTableFunction(const Function& function, std::vector<Datum> args,
+                                                  std::span<const TypeOid> arg_types);
 
 }  // namespace borealis::sql

@@ -1,98 +1,108 @@
-// Comparison operators of every type.
-#include <deque>
+// The comparison operators of every type that has an order.
+#include <algorithm>
+#include <functional>
 
+#include "common/sql/collation.h"
 #include "common/sql/functions_internal.h"
+#include "common/sql/types/core_types.h"
+#include "common/sql/user_types.h"
 
 namespace borealis::sql {
 namespace {
 
 using namespace oid;
 
-// The first argument type decides the order (char(n) ignores trailing blanks).
-int Order(const CallInfo& call, const Datum* a) {
-  return CompareTyped(call.function.args[0], a[0], a[1]);
+SqlStatus NoComparison(const Function& f, const Type& type) {
+  const bool equality = f.op == "=" || f.op == "<>";
+  return SqlStatus("42883", std::string("could not identify ") +
+                                (equality ? "an equality operator" : "a comparison function") +
+                                " for type " + TypeName(type));
 }
 
-SqlStatus Eq(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(Order(call, a) == 0);
-  return {};
+// Compares field by field, and fails at the first pair of fields that cannot be compared.
+SqlResult<int> RecordOrder(const CallInfo& call, const Type& type, const Datum* a) {
+  const TypeDefinitionPtr left = RecordFields(type, a[0]);
+  const TypeDefinitionPtr right =
+      RecordFields(call.args.size() == 2 ? call.args[1]->type : type, a[1]);
+  for (size_t i = 0; i < std::min(left->fields.size(), right->fields.size()); ++i) {
+    const Type &x = left->fields[i].type, &y = right->fields[i].type;
+    if (x.oid != y.oid) {
+      return SqlStatus("42804", "cannot compare dissimilar column types " + TypeName(x) + " and " +
+                                    TypeName(y) + " at record column " + std::to_string(i + 1));
+    }
+    if (!IsOrdered(x)) return NoComparison(call.function, x);
+    const int order = CompareForSort(x, a[0].record_value().fields[i],
+                                     a[1].record_value().fields[i], false, false);
+    if (order != 0) return order;
+  }
+  if (left->fields.size() == right->fields.size()) return 0;
+  return SqlStatus("42804", "cannot compare record types with different numbers of columns");
 }
-SqlStatus Ne(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(Order(call, a) != 0);
-  return {};
+
+SqlResult<int> OrderOfArguments(const CallInfo& call, const Datum* a) {
+  const Type declared{call.function.args[0], -1};
+  if (a[0].kind() == DatumKind::kString && call.collation != nullptr) {
+    return CompareText(call.collation, SignificantText(declared, a[0]),
+                       SignificantText(declared, a[1]));
+  }
+  if (a[0].kind() < DatumKind::kArray) return CompareTyped(declared, a[0], a[1]);
+  Type type = call.args.empty() ? declared : call.args[0]->type;
+  if (a[0].kind() == DatumKind::kRecord) return RecordOrder(call, type, a);
+  if (!IsOrdered(type)) return NoComparison(call.function, ElementType(type));
+  if (call.collation != nullptr) type.collation = CollationPtr(CollationPtr(), call.collation);
+  return CompareTyped(type, a[0], a[1]);
 }
-SqlStatus Lt(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(Order(call, a) < 0);
-  return {};
-}
-SqlStatus Le(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(Order(call, a) <= 0);
-  return {};
-}
-SqlStatus Gt(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(Order(call, a) > 0);
-  return {};
-}
-SqlStatus Ge(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(Order(call, a) >= 0);
+
+template <typename Holds>
+SqlStatus CompareArguments(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  SQL_ASSIGN_OR_RETURN(const int order, OrderOfArguments(call, a));
+  *out = Datum::Bool(Holds{}(order, 0));
   return {};
 }
 
-// Names live as long as the registry, which is for ever.
-std::string_view Intern(std::string name) {
-  static auto* names = new std::deque<std::string>;
-  return names->emplace_back(std::move(name));
+// Returns whether a type is compared as another one, to which it converts implicitly.
+bool BorrowsOperators(const TypeInfo& type) {
+  return type.name.starts_with('_') || type.name.starts_with("reg") || type.oid == kVarchar ||
+         type.oid == kPgNodeTree || type.oid == kCidr;
 }
 
-void AddOperators(RegistryBuilder* b, TypeOid left, TypeOid right, const std::string& prefix,
-                  bool ordered) {
+void AddComparisonOperators(RegistryBuilder* b, TypeOid left, TypeOid right,
+                            const std::string& prefix, bool ordered) {
   const TypeInfo* info = FindType(left);
-  const bool ints = info != nullptr && info->kind == DatumKind::kInt;
+  const bool ints =
+      info != nullptr && info->kind == DatumKind::kInt && info->compare == CompareByKind;
   struct Each {
     const char *op, *suffix;
     FunctionBody body;
     uint8_t fast;
   };
-  static constexpr Each kEach[] = {{"=", "eq", Eq, kFastIntEq}, {"<>", "ne", Ne, kFastIntNe},
-                                   {"<", "lt", Lt, kFastIntLt}, {"<=", "le", Le, kFastIntLe},
-                                   {">", "gt", Gt, kFastIntGt}, {">=", "ge", Ge, kFastIntGe}};
+  static constexpr Each kEach[] = {
+      {"=", "eq", CompareArguments<std::equal_to<>>, kFastIntEq},
+      {"<>", "ne", CompareArguments<std::not_equal_to<>>, kFastIntNe},
+      {"<", "lt", CompareArguments<std::less<>>, kFastIntLt},
+      {"<=", "le", CompareArguments<std::less_equal<>>, kFastIntLe},
+      {">", "gt", CompareArguments<std::greater<>>, kFastIntGt},
+      {">=", "ge", CompareArguments<std::greater_equal<>>, kFastIntGe}};
   for (const Each& each : kEach) {
     if (!ordered && each.op != std::string_view("=") && each.op != std::string_view("<>")) continue;
-    b->Op(each.op, Intern(prefix + each.suffix), {left, right}, kBool, each.body,
+    b->Op(each.op, b->Intern(prefix + each.suffix), {left, right}, kBool, each.body,
           ints ? each.fast : static_cast<uint8_t>(kFastNone));
   }
 }
 
 }  // namespace
 
-void AddComparisons(RegistryBuilder* b) {
-  struct Same {
-    TypeOid type;
-    const char* prefix;
-  };
-  static constexpr Same kSame[] = {{kBool, "bool"},
-                                   {kInt2, "int2"},
-                                   {kInt4, "int4"},
-                                   {kInt8, "int8"},
-                                   {kFloat4, "float4"},
-                                   {kFloat8, "float8"},
-                                   {kNumeric, "numeric_"},
-                                   {kText, "text_"},
-                                   {kBpchar, "bpchar"},
-                                   {kName, "name"},
-                                   {kChar, "char"},
-                                   {kBytea, "bytea"},
-                                   {kOid, "oid"},
-                                   {kDate, "date_"},
-                                   {kTime, "time_"},
-                                   {kTimestamp, "timestamp_"},
-                                   {kTimestamptz, "timestamptz_"},
-                                   {kInterval, "interval_"},
-                                   {kXid8, "xid8"},
-                                   {kOidVector, "oidvector"}};
-  for (const Same& each : kSame) AddOperators(b, each.type, each.type, each.prefix, true);
-  AddOperators(b, kXid, kXid, "xid", false);
-  AddOperators(b, kAnyArray, kAnyArray, "array_", true);
+void RegisterCoreComparisons(RegistryBuilder* b) {
+  for (const TypeInfo& type : AllTypes()) {
+    if (type.compare == nullptr || type.type_type != 'b' || BorrowsOperators(type)) continue;
+    const std::string prefix = type.operator_prefix.empty() ? std::string(type.name) + "_"
+                                                            : std::string(type.operator_prefix);
+    const bool ordered = type.oid != kXid && type.oid != kCid && type.oid != kAclItem;
+    AddComparisonOperators(b, type.oid, type.oid, prefix, ordered);
+  }
+  AddComparisonOperators(b, kAnyArray, kAnyArray, "array_", true);
+  AddComparisonOperators(b, kAnyEnum, kAnyEnum, "enum_", true);
+  AddComparisonOperators(b, kRecord, kRecord, "record_", true);
   struct Mixed {
     TypeOid left, right;
     const char* prefix;
@@ -105,11 +115,13 @@ void AddComparisons(RegistryBuilder* b) {
                                      {kInt8, kInt4, "int84"},
                                      {kFloat4, kFloat8, "float48"},
                                      {kFloat8, kFloat4, "float84"},
+                                     {kXid, kInt4, "xidint4"},
                                      {kName, kText, "nametext"},
                                      {kText, kName, "textname"},
                                      {kTimestamp, kTimestamptz, "timestamp_timestamptz_"},
                                      {kTimestamptz, kTimestamp, "timestamptz_timestamp_"}};
-  for (const Mixed& each : kMixed) AddOperators(b, each.left, each.right, each.prefix, true);
+  for (const Mixed& each : kMixed)
+    AddComparisonOperators(b, each.left, each.right, each.prefix, each.left != kXid);
 }
 
 }  // namespace borealis::sql

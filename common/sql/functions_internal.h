@@ -7,10 +7,8 @@
 #include "common/sql/functions.h"
 #include "common/sql/io.h"
 #include "common/sql/numeric.h"
+#include "common/sql/registry.h"
 #include "common/sql/session_context.h"
-
-// A function body without captures: call, a (arguments), n, out.
-#define SQL_BODY [](CallInfo & call, const Datum* a, size_t n, Datum* out) -> SqlStatus
 
 namespace borealis::sql {
 
@@ -40,34 +38,6 @@ inline SqlStatus AppendText(std::string_view more, std::string* text) {
   text->append(more);
   return {};
 }
-
-class RegistryBuilder {
- public:
-  // Answers the entry, for setting what is not the default. Valid until the next call.
-  Function& Add(std::string_view name, std::vector<TypeOid> args, TypeOid result,
-                FunctionBody body);
-  Function& Stable(std::string_view name, std::vector<TypeOid> args, TypeOid result,
-                   FunctionBody body);
-  Function& Volatile(std::string_view name, std::vector<TypeOid> args, TypeOid result,
-                     FunctionBody body);
-  Function& Op(std::string_view op, std::string_view name, std::vector<TypeOid> args,
-               TypeOid result, FunctionBody body, uint8_t fast = kFastNone);
-
-  std::vector<Function> functions;
-
- private:
-  uint32_t next_oid_ = 90000;
-};
-
-void AddArithmetic(RegistryBuilder* builder);      // functions_arith.cc
-void AddComparisons(RegistryBuilder* builder);     // functions_compare.cc
-void AddStrings(RegistryBuilder* builder);         // functions_string.cc
-void AddPatterns(RegistryBuilder* builder);        // functions_pattern.cc
-void AddTimes(RegistryBuilder* builder);           // functions_time.cc
-void AddSystem(RegistryBuilder* builder);          // functions_system.cc
-void AddLocks(RegistryBuilder* builder);           // functions_locks.cc
-void AddTableFunctions(RegistryBuilder* builder);  // table_functions.cc
-void AddCastFunctions(RegistryBuilder* builder);   // casts.cc
 
 // to_char. Of a finite timestamp; patterns for its time zone need a `zoned` one.
 SqlResult<std::string> FormatTimestamp(int64_t timestamp, bool zoned, std::string_view format);

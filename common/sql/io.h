@@ -23,18 +23,19 @@ struct IoContext {
 
 // Text -> value. 22P02 invalid_text_representation, 22003 out of range, 22001 too long (varchar(n),
 // char(n)), 22007, 22008 (dates), 0A000 for a type without input.
-SqlResult<Datum> TextInput(Type type, std::string_view text, const IoContext& io = {});
+// Domain constraints are checked.
+SqlResult<Datum> TextInput(const Type& type, std::string_view text, const IoContext& io = {});
 // Appends; null is the caller's. The value must be of the type's kind.
-void TextOutput(Type type, const Datum& value, std::string* out, const IoContext& io = {});
-std::string ToText(Type type, const Datum& value, const IoContext& io = {});
+void TextOutput(const Type& type, const Datum& value, std::string* out, const IoContext& io = {});
+std::string ToText(const Type& type, const Datum& value, const IoContext& io = {});
 
 // PostgreSQL's binary formats. 22P03 for a wrong length or content, 0A000 for a type without one.
-SqlResult<Datum> BinaryInput(Type type, ByteView bytes, const IoContext& io = {});
-SqlStatus BinaryOutput(Type type, const Datum& value, Bytes* out, const IoContext& io = {});
+SqlResult<Datum> BinaryInput(const Type& type, ByteView bytes, const IoContext& io = {});
+SqlStatus BinaryOutput(const Type& type, const Datum& value, Bytes* out, const IoContext& io = {});
 
 // Fits a value that has the type already to a typmod. Explicit casts cut strings silently;
 // assignments raise 22001 unless only blanks are cut. numeric rounds or raises 22003.
-SqlResult<Datum> ApplyTypmod(Type type, Datum value, bool explicit_cast);
+SqlResult<Datum> ApplyTypmod(const Type& type, Datum value, bool explicit_cast);
 
 // ---- dates and times, proleptic Gregorian, UTC
 inline constexpr int64_t kMicrosPerSecond = 1000000;

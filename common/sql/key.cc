@@ -1,9 +1,12 @@
 #include "common/sql/key.h"
 
+#include <algorithm>
 #include <cmath>
 
-#include "common/sql/io.h"
+#include "common/sql/collation.h"
 #include "common/sql/numeric.h"
+#include "common/sql/types/core_types.h"
+#include "common/sql/user_types.h"
 
 namespace borealis::sql {
 namespace {
@@ -76,7 +79,7 @@ struct KeyReader {
   }
 };
 
-Status DecodeString(const KeyColumn& column, KeyReader reader, Datum* out) {
+Status DecodeString(const Type& type, KeyReader reader, Datum* out) {
   std::string text;
   for (;;) {
     uint8_t c, next;
@@ -90,8 +93,8 @@ Status DecodeString(const KeyColumn& column, KeyReader reader, Datum* out) {
     if (next != static_cast<uint8_t>(kEscapedNul)) return BadKey("bad escape");
     text.push_back('\0');
   }
-  if (column.type.oid == oid::kBpchar) {
-    const int length = TypmodLength(column.type.typmod);
+  if (type.oid == oid::kBpchar) {
+    const int length = TypmodLength(type.typmod);
     const size_t now = Utf8Length(text);
     if (length > 0 && now < static_cast<size_t>(length)) text.append(length - now, ' ');
   }
@@ -114,13 +117,88 @@ Status DecodeNumeric(KeyReader reader, Datum* out) {
   return Status::Ok();
 }
 
+// Nested values have nulls last. A list ends with kNullFirst, so that a prefix sorts first.
+void PutKeyItem(const Type& type, const Datum& value, Bytes* out) {
+  EncodeKeyColumn({type, false, false}, value, out);
+}
+
+void PutArrayKey(const Type& type, const ArrayValue& array, Bytes* out) {
+  const Type element = ElementType(type);
+  for (const Datum& each : array.elements) PutKeyItem(element, each, out);
+  PutU8(out, kNullFirst);
+  PutU8(out, static_cast<uint8_t>(array.rank()));
+  for (size_t d = 0; d < array.rank(); ++d) PutInt(oid::kInt4, array.dimension(d).length, out);
+  for (size_t d = 0; d < array.rank(); ++d) PutInt(oid::kInt4, array.dimension(d).lower, out);
+}
+
+// Appends the ordered bytes of a value that has a one-way encoding.
+void PutOpaqueKey(const Type& type, const Datum& value, Bytes* out) {
+  const TypeInfo* info = FindType(type);
+  if (info->encode_key != nullptr) {
+    info->encode_key(type, value, out);
+  } else if (value.kind() == DatumKind::kArray) {
+    PutArrayKey(type, value.array_value(), out);
+  } else if (value.kind() == DatumKind::kRecord) {
+    const TypeDefinitionPtr row = RecordFields(type, value);
+    for (size_t i = 0; i < row->fields.size(); ++i) {
+      PutKeyItem(row->fields[i].type, value.record_value().fields[i], out);
+    }
+  } else if (value.kind() == DatumKind::kInterval) {
+    const Interval v = ToInterval(value);
+    const __int128 length = (__int128{v.months} * 30 + v.days) * kMicrosPerDay + v.micros;
+    PutInt(oid::kInt8, static_cast<int64_t>(length >> 64), out);
+    PutU64BE(out, static_cast<uint64_t>(length));
+  } else {
+    Bytes sort_key;
+    type.collation->collator->AppendSortKey(SignificantText(type, value), &sort_key);
+    PutEscaped(sort_key, out);
+    if (type.collation->deterministic) out->append(SignificantText(type, value));
+  }
+}
+
+void PutPlainKey(const Type& type, const Datum& value, Bytes* out) {
+  switch (value.kind()) {
+    case DatumKind::kBool:
+      return PutU8(out, value.bool_value() ? 1 : 0);
+    case DatumKind::kInt:
+      return PutInt(type.oid, value.int_value(), out);
+    case DatumKind::kDouble:
+      return PutU64BE(out, OrderedBits(value.double_value()));
+    case DatumKind::kNumeric:
+      return value.numeric_value().EncodeKeyTo(out);
+    case DatumKind::kString:
+      return PutEscaped(SignificantText(type, value), out);
+    case DatumKind::kNull:
+    case DatumKind::kInterval:
+    case DatumKind::kArray:
+    case DatumKind::kRecord:
+      BOREALIS_CHECK(false);
+  }
+}
+
 }  // namespace
 
+bool IsKeyType(const Type& type) {
+  const Type& base = BaseType(type);
+  const TypeInfo* info = FindType(base);
+  if (info == nullptr || info->type_type == 'p' || info->compare == nullptr) return false;
+  if (info->element != 0) return IsKeyType(ElementType(base));
+  if (const std::vector<RecordField>* fields = FieldsOf(base)) {
+    return std::all_of(fields->begin(), fields->end(),
+                       [](const RecordField& field) { return IsKeyType(field.type); });
+  }
+  return info->compare == CompareByKind || info->encode_key != nullptr ||
+         info->compare == FindType(oid::kText)->compare;
+}
+
 bool IsKeyType(TypeOid type) {
-  const TypeInfo* info = FindType(type);
-  if (info == nullptr || info->type_type != 'b') return false;
-  return info->kind != DatumKind::kArray && info->kind != DatumKind::kInterval &&
-         info->kind != DatumKind::kNull;
+  return IsKeyType(Type{type, -1});
+}
+
+bool IsKeyDecodable(const Type& type) {
+  const TypeInfo* info = FindType(BaseType(type));
+  return info == nullptr || (info->encode_key == nullptr && info->kind < DatumKind::kInterval &&
+                             (!info->collatable || IsBytewise(type.collation.get())));
 }
 
 void EncodeKeyColumn(const KeyColumn& column, const Datum& value, Bytes* out) {
@@ -130,32 +208,12 @@ void EncodeKeyColumn(const KeyColumn& column, const Datum& value, Bytes* out) {
   }
   PutU8(out, kValue);
   const size_t start = out->size();
-  switch (value.kind()) {
-    case DatumKind::kBool:
-      PutU8(out, value.bool_value() ? 1 : 0);
-      break;
-    case DatumKind::kInt:
-      PutInt(column.type.oid, value.int_value(), out);
-      break;
-    case DatumKind::kDouble:
-      PutU64BE(out, OrderedBits(value.double_value()));
-      break;
-    case DatumKind::kNumeric:
-      value.numeric_value().EncodeKeyTo(out);
-      break;
-    case DatumKind::kString: {
-      ByteView text = value.string_value();
-      if (column.type.oid == oid::kBpchar) {
-        while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-      }
-      PutEscaped(text, out);
-      break;
-    }
-    case DatumKind::kNull:
-    case DatumKind::kInterval:
-    case DatumKind::kArray:
-      BOREALIS_CHECK(false);
-      break;
+  if (IsKeyDecodable(column.type)) {
+    PutPlainKey(BaseType(column.type), value, out);
+  } else {
+    Bytes ordered;
+    PutOpaqueKey(CollatedBaseType(column.type), value, &ordered);
+    PutEscaped(ordered, out);
   }
   if (column.descending) {
     for (size_t i = start; i < out->size(); ++i) (*out)[i] = static_cast<char>(~(*out)[i]);
@@ -169,9 +227,14 @@ Status DecodeKeyColumn(const KeyColumn& column, ByteView* in, Datum* out) {
   in->remove_prefix(1);
   if (marker == (column.nulls_first ? kNullFirst : kNullLast)) return Status::Ok();
   if (marker != kValue) return BadKey("bad marker");
-  const TypeInfo* info = FindType(column.type.oid);
+  const Type& type = BaseType(column.type);
+  const TypeInfo* info = FindType(type);
   if (info == nullptr) return BadKey("unknown type");
   KeyReader reader{in, static_cast<uint8_t>(column.descending ? 0xff : 0)};
+  if (!IsKeyDecodable(column.type)) {
+    Datum ignored;
+    return DecodeString(Type{oid::kBytea, -1}, reader, &ignored);
+  }
   uint64_t raw = 0;
   switch (info->kind) {
     case DatumKind::kBool:
@@ -179,7 +242,7 @@ Status DecodeKeyColumn(const KeyColumn& column, ByteView* in, Datum* out) {
       *out = Datum::Bool(raw != 0);
       return Status::Ok();
     case DatumKind::kInt: {
-      const int bytes = IntBytes(column.type.oid);
+      const int bytes = IntBytes(type.oid);
       if (!reader.Word(bytes, &raw)) return BadKey("short integer");
       raw ^= 1ull << (bytes * 8 - 1);
       const int shift = 64 - bytes * 8;
@@ -196,12 +259,13 @@ Status DecodeKeyColumn(const KeyColumn& column, ByteView* in, Datum* out) {
       return Status::Ok();
     }
     case DatumKind::kString:
-      return DecodeString(column, reader, out);
+      return DecodeString(type, reader, out);
     case DatumKind::kNumeric:
       return DecodeNumeric(reader, out);
     case DatumKind::kNull:
     case DatumKind::kInterval:
     case DatumKind::kArray:
+    case DatumKind::kRecord:
       break;
   }
   return BadKey("not a key type");

@@ -15,8 +15,13 @@ struct KeyColumn {
   bool nulls_first = false;  // PostgreSQL's default: true exactly when descending
 };
 
-// Whether a type may be a key column (arrays, interval and pseudo-types may not).
+// Returns whether a type may be a key column.
+bool IsKeyType(const Type& type);
 bool IsKeyType(TypeOid type);
+// Returns whether DecodeKeyColumn() gives the value back. It does not for arrays, records,
+// intervals, ICU collations and types with their own encode_key: it steps over such a column and
+// returns null, and the value has to be read from the row.
+bool IsKeyDecodable(const Type& type);
 // Appends one column. Requires a value of the type's kind, or null. bpchar: trailing blanks are not
 // part of it.
 void EncodeKeyColumn(const KeyColumn& column, const Datum& value, Bytes* out);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/sql/arrays.h"
 #include "common/sql/numeric.h"
 
 namespace borealis::sql {
@@ -17,9 +18,12 @@ enum Form : uint8_t {
   kFormDouble = 3,
   kFormString = 4,
   kFormNumeric = 5,
-  kFormArray = 6
+  kFormArray = 6,  // a record too, with element type 0
+  // Only where the form has a byte of its own.
+  kFormNull = 7,
+  kFormInterval = 8
 };
-constexpr int kArrayDepthMax = 8;
+constexpr int kArrayDepthMax = 1000;
 
 uint64_t ZigZag(int64_t v) {
   return static_cast<uint64_t>(v) << 1 ^ static_cast<uint64_t>(v >> 63);
@@ -42,6 +46,7 @@ Form FormOf(const Datum& value) {
     case DatumKind::kNumeric:
       return kFormNumeric;
     case DatumKind::kArray:
+    case DatumKind::kRecord:
       return kFormArray;
     case DatumKind::kNull:
       break;
@@ -80,6 +85,17 @@ void PutValue(const Datum& value, Bytes* out) {
       PutVarint(&body, array.element);
       PutVarint(&body, array.elements.size());
       for (const Datum& e : array.elements) EncodeDatum(e, &body);
+      for (const ArrayDimension& dimension : array.shape) {
+        PutVarint(&body, static_cast<uint64_t>(dimension.length));
+        PutVarint(&body, ZigZag(dimension.lower));
+      }
+      return PutBytes(body, out);
+    }
+    case DatumKind::kRecord: {
+      Bytes body;
+      PutVarint(&body, 0);
+      PutVarint(&body, value.record_value().fields.size());
+      for (const Datum& field : value.record_value().fields) EncodeDatum(field, &body);
       return PutBytes(body, out);
     }
   }
@@ -118,7 +134,20 @@ bool TakeArray(ByteView body, Datum* out, int depth) {
   for (Datum& e : elements) {
     if (!TakeDatum(&in, &e, depth + 1)) return false;
   }
-  *out = Datum::Array(static_cast<TypeOid>(element), std::move(elements));
+  if (element == 0) {
+    *out = Datum::Record(nullptr, std::move(elements));
+    return in.done();
+  }
+  std::vector<ArrayDimension> shape;
+  while (in.left() > 0 && shape.size() < kArrayDimensionsMax) {
+    const auto length = static_cast<int32_t>(in.Varint());
+    shape.push_back({length, static_cast<int32_t>(UnZigZag(in.Varint()))});
+  }
+  if (!shape.empty()) {
+    const SqlResult<size_t> product = CheckDimensions(shape);
+    if (!product.ok() || *product != count) return false;
+  }
+  *out = Datum::Array(static_cast<TypeOid>(element), std::move(elements), std::move(shape));
   return in.done();
 }
 
@@ -143,6 +172,11 @@ bool TakeValue(uint8_t form, ByteReader* in, Datum* out, int depth = 0) {
     case kFormString:
       *out = Datum::String(in->Take(in->Varint()));
       return in->ok();
+    case kFormInterval: {
+      const ByteView bytes = in->Take(in->Varint());
+      *out = Datum::EncodedInterval(bytes);
+      return bytes.size() == 16;
+    }
     case kFormNumeric: {
       const ByteView bytes = in->Take(in->Varint());
       Numeric checked;
@@ -158,8 +192,6 @@ bool TakeValue(uint8_t form, ByteReader* in, Datum* out, int depth = 0) {
       return false;
   }
 }
-
-constexpr uint8_t kFormNull = 7;  // of EncodeDatum only: a row leaves nulls out
 
 bool TakeDatum(ByteReader* in, Datum* out, int depth) {
   const uint8_t form = in->U8();
@@ -213,8 +245,8 @@ void EncodeRow(uint32_t schema_version, std::span<const RowColumn> columns, cons
 
 RowDecoder::RowDecoder(std::span<const RowColumn> wanted, std::span<const uint32_t> slots) {
   for (size_t i = 0; i < wanted.size(); ++i) {
-    const TypeInfo* info = FindType(wanted[i].type.oid);
-    by_id_.push_back({wanted[i].id.value(), info != nullptr ? info->kind : DatumKind::kString,
+    const TypeInfo* info = FindType(wanted[i].type);
+    by_id_.push_back({wanted[i].id.value(), info != nullptr ? info->kind : DatumKind::kNull,
                       slots.empty() ? static_cast<uint32_t>(i) : slots[i]});
     if (wanted[i].missing.is_null()) continue;
     missing_.push_back({by_id_.back().slot, wanted[i].added, wanted[i].missing});
@@ -250,7 +282,9 @@ Status RowDecoder::Decode(ByteView row, Datum* out) const {
         value->string_value().size() == 16) {
       *value = Datum::EncodedInterval(value->string_value());
     }
-    if (value->kind() != by_id_[next].kind) return BadRow("value of another type than the column");
+    if (value->kind() != by_id_[next].kind && by_id_[next].kind != DatumKind::kNull) {
+      return BadRow("value of another type than the column");
+    }
     ++next;
   }
   for (; next < by_id_.size(); ++next) out[by_id_[next].slot] = Datum();
@@ -270,7 +304,8 @@ Result<uint32_t> RowSchemaVersion(ByteView row) {
 }
 
 void EncodeDatum(const Datum& value, Bytes* out) {
-  PutU8(out, value.is_null() ? kFormNull : static_cast<uint8_t>(FormOf(value)));
+  const bool interval = value.kind() == DatumKind::kInterval;
+  PutU8(out, value.is_null() ? kFormNull : interval ? kFormInterval : FormOf(value));
   PutValue(value, out);
 }
 

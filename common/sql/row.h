@@ -44,7 +44,7 @@ class RowDecoder {
  private:
   struct Wanted {
     uint32_t id;
-    DatumKind kind;
+    DatumKind kind;  // kNull: any
     uint32_t slot;
   };
   struct Missing {
@@ -61,7 +61,7 @@ class RowDecoder {
 Result<uint32_t> RowSchemaVersion(ByteView row);
 
 // One value on its own, as in a row but with its form in front (u8): spill files, statistics,
-// defaults. An interval comes back as a string of its 16 bytes.
+// defaults. A record comes back without its definition.
 void EncodeDatum(const Datum& value, Bytes* out);
 Status DecodeDatum(ByteReader* in, Datum* out);
 

@@ -3,15 +3,12 @@
 
 #include "common/sql/functions_internal.h"
 #include "common/sql/keywords.h"
+#include "common/sql/user_types.h"
 
 namespace borealis::sql {
 namespace {
 
 using namespace oid;
-
-SqlStatus NotScalar(CallInfo& call, const Datum*, size_t, Datum*) {
-  return SqlStatus("0A000", "set-valued function called in context that cannot accept a set");
-}
 
 class IntSeries : public TableFunctionRows {
  public:
@@ -67,7 +64,7 @@ class FixedRows : public TableFunctionRows {
   explicit FixedRows(std::vector<Row> rows) : rows_(std::move(rows)) {}
   SqlResult<bool> Next(Row* row) override {
     if (at_ >= rows_.size()) return false;
-    *row = rows_[at_++];
+    *row = std::move(rows_[at_++]);
     return true;
   }
 
@@ -75,21 +72,6 @@ class FixedRows : public TableFunctionRows {
   std::vector<Row> rows_;
   size_t at_ = 0;
 };
-
-// Arrays beside each other: the shorter ones end in NULLs.
-std::vector<Row> Unnest(const std::vector<Datum>& arrays) {
-  size_t count = 0;
-  for (const Datum& array : arrays) {
-    if (!array.is_null()) count = std::max(count, array.array_value().elements.size());
-  }
-  std::vector<Row> rows(count, Row(arrays.size()));
-  for (size_t i = 0; i < arrays.size(); ++i) {
-    if (arrays[i].is_null()) continue;
-    const std::vector<Datum>& elements = arrays[i].array_value().elements;
-    for (size_t at = 0; at < elements.size(); ++at) rows[at][i] = elements[at];
-  }
-  return rows;
-}
 
 Row KeywordRow(const Keyword& keyword) {
   const char c = keyword.category;
@@ -106,8 +88,9 @@ SqlStatus ZeroStep() {
   return SqlStatus("22023", "step size cannot equal zero");
 }
 
-SqlResult<std::unique_ptr<TableFunctionRows>> Series(const Function& f,
-                                                     const std::vector<Datum>& args) {
+SqlResult<TableFunctionRowsPtr> Series(TableCall& call) {
+  const Function& f = call.function;
+  const std::vector<Datum>& args = call.args;
   using Rows = std::unique_ptr<TableFunctionRows>;
   if (f.result == kNumeric) {
     const Numeric step = args.size() > 2 ? args[2].numeric_value() : Numeric::FromInt(1);
@@ -132,96 +115,99 @@ SqlResult<std::unique_ptr<TableFunctionRows>> Series(const Function& f,
   return Rows(std::make_unique<IntSeries>(args[0].int_value(), args[1].int_value(), step));
 }
 
+SqlResult<TableFunctionRowsPtr> OptionRows(TableCall& call) {
+  std::vector<Row> rows;
+  for (const Datum& option : call.args[0].array_value().elements) {
+    if (option.is_null()) continue;
+    const std::string_view text = option.string_value();
+    const size_t at = text.find('=');
+    rows.push_back({Datum::String(text.substr(0, at)),
+                    at == std::string_view::npos ? Datum() : Datum::String(text.substr(at + 1))});
+  }
+  return MakeFixedRows(std::move(rows));
+}
+
+SqlResult<TableFunctionRowsPtr> KeywordRows(TableCall& call) {
+  std::vector<Row> rows;
+  for (const Keyword& keyword : Keywords()) rows.push_back(KeywordRow(keyword));
+  return MakeFixedRows(std::move(rows));
+}
+
+// For functions that list what cannot exist here, such as partitions and publications.
+SqlResult<TableFunctionRowsPtr> NoRows(TableCall& call) {
+  return MakeFixedRows({});
+}
+
 }  // namespace
 
-void AddTableFunctions(RegistryBuilder* b) {
-  const auto add = [&](std::string_view name, std::vector<TypeOid> args,
-                       TypeOid result) -> Function& {
-    Function& f = b->Stable(name, std::move(args), result, NotScalar);
-    f.returns_set = true;
-    return f;
-  };
-  for (TypeOid t : {kInt4, kInt8, kNumeric}) add("generate_series", {t, t, t}, t).defaults = 1;
-  for (TypeOid t : {kTimestamp, kTimestamptz}) add("generate_series", {t, t, kInterval}, t);
-  add("unnest", {kAnyArray}, kAnyElement).strict = false;
-  add("information_schema._pg_expandarray", {kAnyArray}, kAnyElement);
-  add("generate_subscripts", {kAnyArray, kInt4}, kInt4);
-  add("pg_options_to_table", {kTextArray}, kRecord);
-  add("regexp_split_to_table", {kText, kText}, kText);
-  add("aclexplode", {kAclItemArray}, kRecord);
-  add("pg_get_keywords", {}, kRecord);
-  add("pg_partition_ancestors", {kRegclass}, kRegclass);
-  add("pg_get_publication_tables", {kText}, kRecord);
+void RegisterCoreTableFunctions(RegistryBuilder* b) {
+  for (TypeOid t : {kInt4, kInt8, kNumeric})
+    b->Set("generate_series", {t, t, t}, t, Series).defaults = 1;
+  for (TypeOid t : {kTimestamp, kTimestamptz})
+    b->Set("generate_series", {t, t, kInterval}, t, Series);
+  b->Table("pg_options_to_table", {kTextArray}, {{"option_name", kText}, {"option_value", kText}},
+           OptionRows);
+  b->Table("pg_get_keywords", {},
+           {{"word", kText},
+            {"catcode", kChar},
+            {"barelabel", kBool},
+            {"catdesc", kText},
+            {"baredesc", kText}},
+           KeywordRows);
+  b->Table(
+      "aclexplode", {kAclItemArray},
+      {{"grantor", kOid}, {"grantee", kOid}, {"privilege_type", kText}, {"is_grantable", kBool}},
+      NoRows);
+  b->Table("pg_partition_ancestors", {kRegclass}, {{"relid", kRegclass}}, NoRows);
+  b->Table("pg_get_publication_tables", {kText}, {{"relid", kOid}}, NoRows);
+}
+
+TableFunctionRowsPtr MakeFixedRows(std::vector<Row> rows) {
+  return std::make_unique<FixedRows>(std::move(rows));
 }
 
 bool IsTableFunction(std::string_view name) {
-  for (const Function& f : AllFunctions()) {
-    if (f.returns_set && f.name == name) return true;
+  const auto overloads = FunctionsNamed(name);
+  return std::any_of(overloads.begin(), overloads.end(),
+                     [](const Function* f) { return f->returns_set; });
+}
+
+std::vector<TableFunctionColumn> TableFunctionColumns(const ResolvedFunction& resolved) {
+  const Function& f = *resolved.function;
+  std::vector<TableFunctionColumn> columns;
+  if (const std::vector<RecordField>* fields = FieldsOf(resolved.result_type)) {
+    for (const RecordField& field : *fields) columns.push_back({field.name, field.type});
+  } else if (resolved.result_type.oid != kRecord) {
+    columns.push_back(
+        {std::string(f.columns.empty() ? f.name : f.columns[0].name), resolved.result_type});
   }
-  return false;
+  return columns;
+}
+
+SqlResult<TableFunctionRowsPtr> OpenTableFunction(TableCall call) {
+  const auto is_null = [](const Datum& arg) { return arg.is_null(); };
+  if (call.function.strict && std::any_of(call.args.begin(), call.args.end(), is_null)) {
+    return MakeFixedRows({});
+  }
+  return call.function.open(call);
 }
 
 std::vector<TableFunctionColumn> TableFunctionColumns(const Function& f, TypeOid result) {
-  if (f.name == "pg_options_to_table") {
-    return {{"option_name", {kText, -1}}, {"option_value", {kText, -1}}};
+  if (f.columns.empty()) return {{std::string(f.name), {result, -1}}};
+  std::vector<TableFunctionColumn> columns;
+  for (const OutParameter& column : f.columns) {
+    columns.push_back(
+        {std::string(column.name), {column.type == kAnyElement ? kInt2 : column.type, -1}});
   }
-  if (f.name == "aclexplode") {
-    return {{"grantor", {kOid, -1}},
-            {"grantee", {kOid, -1}},
-            {"privilege_type", {kText, -1}},
-            {"is_grantable", {kBool, -1}}};
-  }
-  if (f.name == "pg_get_keywords") {
-    return {{"word", {kText, -1}},
-            {"catcode", {kChar, -1}},
-            {"barelabel", {kBool, -1}},
-            {"catdesc", {kText, -1}},
-            {"baredesc", {kText, -1}}};
-  }
-  if (f.name == "information_schema._pg_expandarray") {
-    return {{"x", {result, -1}}, {"n", {kInt4, -1}}};
-  }
-  if (f.name == "pg_get_publication_tables") {
-    return {{"relid", {kOid, -1}}};
-  }
-  if (f.name == "pg_partition_ancestors") return {{"relid", {kRegclass, -1}}};
-  return {{std::string(f.name), {result, -1}}};
+  return columns;
 }
 
-SqlResult<std::unique_ptr<TableFunctionRows>> OpenTableFunction(
-    const Function& f, std::vector<Datum> args, std::span<const TypeOid> arg_types) {
-  using Rows = std::unique_ptr<TableFunctionRows>;
-  if (f.name == "unnest") return Rows(std::make_unique<FixedRows>(Unnest(args)));
-  for (const Datum& arg : args) {
-    if (arg.is_null()) return Rows(std::make_unique<FixedRows>(std::vector<Row>()));
-  }
-  if (f.name == "generate_series") return Series(f, args);
-  std::vector<Row> rows;
-  if (f.name == "information_schema._pg_expandarray") {
-    for (const Datum& e : args[0].array_value().elements) {
-      rows.push_back({e, Datum::Int(static_cast<int64_t>(rows.size()) + 1)});
-    }
-  } else if (f.name == "pg_get_keywords") {
-    for (const Keyword& keyword : Keywords()) rows.push_back(KeywordRow(keyword));
-  } else if (f.name == "generate_subscripts") {
-    const bool from_zero =
-        !arg_types.empty() && (arg_types[0] == kInt2Vector || arg_types[0] == kOidVector);
-    const auto count = static_cast<int64_t>(args[0].array_value().elements.size());
-    for (int64_t i = 0; i < count && args[1].int_value() == 1; ++i)
-      rows.push_back({Datum::Int(from_zero ? i : i + 1)});
-  } else if (f.name == "pg_options_to_table") {
-    for (const Datum& e : args[0].array_value().elements) {
-      if (e.is_null()) continue;
-      const std::string_view s = e.string_value();
-      const size_t at = s.find('=');
-      rows.push_back({Datum::String(s.substr(0, at)),
-                      at == std::string_view::npos ? Datum() : Datum::String(s.substr(at + 1))});
-    }
-  } else if (f.name == "regexp_split_to_table") {
-    return FeatureNotSupported("regexp_split_to_table");
-  }
-  // The others (privileges, publications, partitions) have no rows: there are none of those things.
-  return Rows(std::make_unique<FixedRows>(std::move(rows)));
+SqlResult<TableFunctionRowsPtr> OpenTableFunction(const Function& f, std::vector<Datum> args,
+                                                  std::span<const TypeOid> arg_types) {
+  EvalContext context;
+  std::vector<Type> types;
+  for (TypeOid type : arg_types) types.push_back({type, -1});
+  return OpenTableFunction({context, f, std::move(args), types, {}});
 }
 
 }  // namespace borealis::sql

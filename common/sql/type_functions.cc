@@ -5,9 +5,9 @@ namespace {
 
 using namespace oid;
 
-// Pseudo-types of these functions alone.
-constexpr TypeOid kCstring = 2275, kInternal = 2281;
-constexpr TypeOid kEveryArray = 0;
+// A pseudo-type of these functions alone.
+constexpr TypeOid kInternal = 2281;
+constexpr TypeOid kEveryArray = 0, kEveryEnum = 1, kEveryDomain = 2;
 
 struct Entry {
   TypeOid type;
@@ -56,12 +56,42 @@ constexpr Entry kEntries[] = {
     {kRegnamespace, "regnamespace", {4084, 4085, 4087, 4088}, "ssii"},
     {kRegrole, "regrole", {4098, 4092, 4094, 4095}, "ssii"},
     {kXid8, "xid8", {5070, 5081, 5082, 5083}, "iiii"},
+    {kTid, "tid", {48, 49, 2438, 2439}, "iiii"},
+    {kCid, "cid", {52, 53, 2442, 2443}, "iiii"},
+    {kJson, "json_", {321, 322, 323, 324}, "iiii"},
+    {kCidr, "cidr_", {1267, 1427, 2498, 2499}, "iiii"},
+    {kMacaddr8, "macaddr8_", {4110, 4111, 3446, 3447}, "iiii"},
+    {kMoney, "cash_", {886, 887, 2492, 2493}, "ssii"},
+    {kMacaddr, "macaddr_", {436, 437, 2494, 2495}, "iiii"},
+    {kInet, "inet_", {910, 911, 2496, 2497}, "iiii"},
+    {kTimetz, "timetz_", {1350, 1351, 2472, 2473}, "siii", true},
+    {kBit, "bit_", {1564, 1565, 2456, 2457}, "iiii", true},
+    {kVarbit, "varbit_", {1579, 1580, 2458, 2459}, "iiii", true},
+    {kRegoper, "regoper", {2214, 2215, 2448, 2449}, "ssii"},
+    {kRegoperator, "regoperator", {2216, 2217, 2450, 2451}, "ssii"},
+    {kCstring, "cstring_", {2292, 2293, 2500, 2501}, "iiss"},
+    {kUuid, "uuid_", {2952, 2953, 2961, 2962}, "iiii"},
+    {kPgLsn, "pg_lsn_", {3229, 3230, 3238, 3239}, "iiii"},
+    {kAnyEnum, "anyenum_", {3504, 3505, 0, 0}, "is"},
+    {kRegconfig, "regconfig", {3736, 3737, 3738, 3739}, "ssii"},
+    {kRegdictionary, "regdictionary", {3771, 3772, 3773, 3774}, "ssii"},
+    {kJsonb, "jsonb_", {3806, 3804, 3805, 3803}, "iiii"},
+    {kJsonpath, "jsonpath_", {4001, 4003, 4002, 4004}, "iiii"},
+    {kRegcollation, "regcollation", {4193, 4194, 4196, 4197}, "ssii"},
+    {kAnyCompatible, "anycompatible_", {5086, 5087, 0, 0}, "ii"},
+    {kAnyCompatibleArray, "anycompatiblearray_", {5088, 5089, 5090, 5091}, "isss"},
+    {kAnyCompatibleNonArray, "anycompatiblenonarray_", {5092, 5093, 0, 0}, "ii"},
+    {kEveryEnum, "enum_", {3506, 3507, 3532, 3533}, "ssss"},
+    {kEveryDomain, "domain_", {2597, 0, 2598, 0}, "ssss", true},
 };
 
 std::vector<TypeFunction> MakeFunctions() {
   std::vector<TypeFunction> out;
   for (const Entry& entry : kEntries) {
-    const TypeOid type = entry.type == kEveryArray ? kAnyArray : entry.type;
+    const TypeOid type = entry.type == kEveryArray    ? kAnyArray
+                         : entry.type == kEveryEnum   ? kAnyEnum
+                         : entry.type == kEveryDomain ? kAny
+                                                      : entry.type;
     const auto add = [&](size_t i, const char* suffix, TypeOid arg, TypeOid result) {
       if (entry.oids[i] == 0) return;
       TypeFunction f{entry.oids[i], std::string(entry.prefix) + suffix, {arg}, result};
@@ -85,7 +115,10 @@ std::span<const TypeFunction> TypeFunctions() {
 }
 
 std::array<uint32_t, 4> TypeFunctionsOf(const TypeInfo& type) {
-  const TypeOid wanted = type.name.starts_with('_') ? kEveryArray : type.oid;
+  TypeOid wanted = type.element != 0 && type.array == 0 ? kEveryArray : type.oid;
+  if (type.type_type == 'c') wanted = kRecord;
+  if (type.type_type == 'e') wanted = kEveryEnum;
+  if (type.type_type == 'd') wanted = kEveryDomain;
   for (const Entry& entry : kEntries) {
     if (entry.type == wanted) return entry.oids;
   }

@@ -1,94 +1,144 @@
-// Function calls and aggregates.
+// Binds function calls.
 #include <algorithm>
 
-#include "writer-node/binder/binder_impl.h"
+#include "common/sql/missing.h"
+#include "writer-node/binder/bind_expr_internal.h"
+#include "writer-node/catalog/sql_types.h"
+#if __has_include("writer-node/binder/query_exprs.h")
+#include "writer-node/binder/query_exprs.h"
+#endif
 
 namespace borealis::binder {
 namespace {
 
-namespace oid = sql::oid;
+void RejectAggregateSyntax(const parser::FunctionCall& call, const std::string& name) {
+  const char* written = call.star                ? "(*)"
+                        : call.distinct          ? "DISTINCT"
+                        : !call.order_by.empty() ? "ORDER BY"
+                        : call.filter != nullptr ? "FILTER"
+                                                 : nullptr;
+  if (written == nullptr || !sql::FunctionExists(name)) return;
+  Fail("42809",
+       (call.star ? name : "") + written + " specified, but " + name +
+           " is not an aggregate function",
+       call.location);
+}
+
+void CheckArgumentNames(const parser::FunctionCall& call) {
+  const std::vector<std::string>& names = call.arg_names;
+  for (size_t i = 1; i < names.size(); ++i) {
+    if (names[i].empty() && !names[i - 1].empty()) {
+      Fail("42601", "positional argument cannot follow named argument", call.args[i]->location);
+    }
+    if (!names[i].empty() && std::count(names.begin(), names.end(), names[i]) > 1) {
+      Fail("42601", "argument name \"" + names[i] + "\" used more than once",
+           call.args[i]->location);
+    }
+  }
+}
+
+// Returns the type to convert to if name(arg) is a cast, like date('2024-01-31') and text(1).
+std::optional<sql::Type> CastTargetOf(Binder& binder, const std::string& name,
+                                      const sql::Expr& arg) {
+  const sql::TypeOid exact[] = {arg.type.oid};
+  if (sql::FindFunction(name, exact) != nullptr) return std::nullopt;
+  for (const std::string& schema : binder.path()) {
+    if (schema != "pg_catalog" && sql::FunctionExists(name)) continue;
+    std::optional<sql::Type> type = catalog::FindSqlType(binder.catalog_, schema, name);
+    if (!type || sql::IsRecordType(*type)) continue;
+    // A record is not converted to a string this way: text(t) would pass for a field of t.
+    if (sql::IsRecordType(arg.type) ||
+        !sql::CanCoerce(arg.type, *type, sql::CastContext::kExplicit))
+      break;
+    PrepareType(binder, *type);
+    return type;
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
 std::string Binder::FunctionName(const parser::FunctionCall& call) {
-  if (call.name.size() == 2 && call.name[0] != "pg_catalog") {
-    // Those of information_schema bear its name.
-    std::string name = parser::NameText(call.name);
-    if (sql::FunctionExists(name)) return name;
-    if (catalog_.FindSchema(call.name[0]) == nullptr) {
-      Fail("3F000", "schema \"" + call.name[0] + "\" does not exist", call.location);
-    }
-    Fail("42883", "function " + name + " does not exist", call.location);
+  const std::string& name = call.name.back();
+  if (call.name.size() > 3 || (call.name.size() == 3 && call.name[0] != catalog_.database().name)) {
+    Fail("0A000", "cross-database references are not implemented: " + parser::NameText(call.name),
+         call.location);
   }
-  if (call.name.size() > 2) {
-    Unsupported("a function name with a database", call.location);
+  if (call.name.size() == 1) return name;
+  const std::string& schema = call.name[call.name.size() - 2];
+  if (schema == "pg_catalog" || (schema == "information_schema" && name.starts_with("_pg_")))
+    return name;
+  if (catalog_.FindSchema(schema) == nullptr) {
+    Fail("3F000", "schema \"" + schema + "\" does not exist", call.location);
   }
-  return call.name.back();
+  // The functions of extensions are built in, and are found in whichever schema a dump names.
+  if (sql::FunctionExists(name) && (!sql::IsPostgresFunction(name) || name == "gen_random_uuid"))
+    return name;
+  return parser::NameText(call.name);
 }
 
 ExprPtr Binder::BindValueFunction(const parser::FunctionCall& call) {
+  static constexpr std::pair<std::string_view, sql::TypeOid> kMoments[] = {
+      {"current_timestamp", sql::oid::kTimestamptz},
+      {"localtimestamp", sql::oid::kTimestamp},
+      {"current_date", sql::oid::kDate},
+      {"current_time", sql::oid::kTimetz},
+      {"localtime", sql::oid::kTime}};
   const std::string& name = call.name[0];
-  const auto plain = [&](const char* function) {
-    return Check(sql::BuildCall(function, {}), call.location);
-  };
-  const int32_t precision =
-      call.args.empty() ? -1 : static_cast<const parser::Constant&>(*call.args[0]).integer;
-  const auto moment = [&](sql::TypeOid type) {
-    return Check(sql::Coerce(plain("now"), {type, precision}, sql::CastContext::kExplicit),
-                 call.location);
-  };
-  if (name == "current_timestamp") return moment(oid::kTimestamptz);
-  if (name == "localtimestamp") return moment(oid::kTimestamp);
-  if (name == "current_date") return moment(oid::kDate);
-  if (name == "localtime") return moment(oid::kTime);
-  if (name == "current_time") Unsupported("CURRENT_TIME", call.location);
-  if (name == "session_user") return plain("session_user");
-  if (name == "current_catalog") return plain("current_database");
-  if (name == "current_schema") return plain("current_schema");
-  return plain("current_user");  // current_user, current_role, user
+  for (const auto& [keyword, type] : kMoments) {
+    if (keyword != name) continue;
+    const int32_t precision =
+        call.args.empty() ? -1 : static_cast<const parser::Constant&>(*call.args[0]).integer;
+    ExprPtr now = Built(sql::BuildCall("now", {}), call.location);
+    return CastTo(std::move(now), {type, std::min(precision, 6)}, call.location);
+  }
+  const std::string function = name == "current_catalog"                  ? "current_database"
+                               : name == "current_role" || name == "user" ? "current_user"
+                                                                          : name;
+  return Built(sql::BuildCall(function, {}), call.location);
+}
+
+sql::ResolvedFunction BindCallArguments(Binder& binder, const parser::FunctionCall& call,
+                                        const std::string& name, Scope* scope, Clause clause,
+                                        std::vector<ExprPtr>* args) {
+  CheckArgumentNames(call);
+  *args = binder.BindExprs(call.args, scope, clause);
+  auto resolved = sql::ResolveCall(name, args, {call.arg_names, call.variadic});
+  const int cause = resolved.status().error().location;
+  return Check(std::move(resolved), cause >= 0 ? cause : call.location);
 }
 
 ExprPtr Binder::BindFunction(const parser::FunctionCall& call, Scope* scope, Clause clause) {
   if (call.sql_value_function) {
     ExprPtr out = BindValueFunction(call);
-    out->location = call.location;
+    out->value = sql::Datum::String(call.name[0]);
     return out;
   }
   const std::string name = FunctionName(call);
-  if (call.variadic) Unsupported("VARIADIC", call.location);
-  if (sql::IsAggregate(name)) return BindAggregate(call, name, scope, clause);
-  if (call.star) {
-    Fail("42809", name + "(*) specified, but " + name + " is not an aggregate function",
-         call.location);
+  if (call.over != nullptr || call.within_group || call.grouping || sql::IsAggregate(name)) {
+#if !__has_include("writer-node/binder/query_exprs.h")
+    if (call.over != nullptr) Unsupported("a window function (OVER)", call.location);
+#endif
+    return BindAggregate(call, name, scope, clause);
   }
-  if (call.distinct) {
-    Fail("42809", "DISTINCT specified, but " + name + " is not an aggregate function",
-         call.location);
-  }
-  if (!call.order_by.empty()) {
-    Fail("42809", "ORDER BY specified, but " + name + " is not an aggregate function",
-         call.location);
-  }
-  if (call.filter != nullptr) {
-    Fail("42809", "FILTER specified, but " + name + " is not an aggregate function", call.location);
-  }
-  if (sql::IsTableFunction(name)) {
-    Fail("0A000", std::string("set-returning functions are not allowed in ") + ClauseName(clause),
-         call.location);
-  }
+  RejectAggregateSyntax(call, name);
+#if __has_include("writer-node/binder/query_exprs.h")
+  if (IsWindowFunction(name)) return BindAggregate(call, name, scope, clause);
+  if (sql::IsTableFunction(name)) return BindSetReturningCall(*this, call, name, scope, clause);
+#else
+  if (sql::IsTableFunction(name)) Unsupported("a set-returning function here", call.location);
+#endif
+  CheckArgumentNames(call);
   std::vector<ExprPtr> args = BindExprs(call.args, scope, clause);
-  if (args.size() == 1 && !sql::FunctionExists(name)) {
-    if (const sql::TypeInfo* type = sql::FindType(name); type != nullptr) {
-      return CastTo(std::move(args[0]), {type->oid, -1}, call.location);  // text(x)
+  if (args.size() == 1 && call.arg_names.empty()) {
+    if (std::optional<sql::Type> type = CastTargetOf(*this, name, *args[0])) {
+      return CastTo(std::move(args[0]), std::move(*type), call.location);
     }
   }
-  ExprPtr out = Check(sql::BuildCall(name, std::move(args)), call.location);
-  if (out->function != nullptr && out->function->volatility == sql::Volatility::kVolatile) {
-    ++volatile_calls_;
-  }
-  out->location = call.location;
+  ExprPtr out =
+      Built(sql::BuildCall(name, std::move(args), {call.arg_names, call.variadic}), call.location);
+  if (out->function->volatility == sql::Volatility::kVolatile) ++volatile_calls_;
   return out;
 }
 
-// An aggregate whose arguments are columns of an outer query only would belong to that query.
 }  // namespace borealis::binder

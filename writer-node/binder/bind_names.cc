@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "common/sql/io.h"
-#include "writer-node/binder/binder_impl.h"
+#include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
@@ -13,11 +13,18 @@ bool IsSystemColumn(const std::string& name) {
          name == "cmin" || name == "cmax";
 }
 
-// serial4 and the like are no types of their own.
-std::string_view TypeAlias(std::string_view name) {
-  if (name == "int") return "int4";
-  if (name == "decimal") return "numeric";
-  return name;
+const ScopeRelation& RequireRelation(Binder& binder, const std::string& schema,
+                                     const std::string& alias, Scope* scope, int location) {
+  if (const ScopeRelation* relation = binder.FindRelation(schema, alias, scope)) return *relation;
+  for (const Scope* s = scope; s != nullptr; s = s->parent) {
+    for (const ScopeRelation& relation : s->relations) {
+      if (relation.table == nullptr || relation.table->name != alias || relation.alias == alias)
+        continue;
+      Fail("42P01", "invalid reference to FROM-clause entry for table \"" + alias + "\"", location,
+           "Perhaps you meant to reference the table alias \"" + relation.alias + "\".");
+    }
+  }
+  Fail("42P01", "missing FROM-clause entry for table \"" + alias + "\"", location);
 }
 
 }  // namespace
@@ -57,36 +64,41 @@ ExprPtr Binder::BindSystemColumn(const ScopeRelation& relation, const std::strin
 
 ExprPtr Binder::ReadColumn(const ScopeColumn& column, int location) {
   ExprPtr out = sql::MakeColumn(static_cast<uint32_t>(column.id), column.type);
+  if (sql::FindType(column.type) == nullptr)
+    out->type = TypeOfOid(*this, column.type.oid, column.type.typmod);
   out->location = location;
   if (column.read_as == 0 || column.read_as == column.type.oid) return out;
-  return Check(sql::Coerce(std::move(out), {column.read_as, -1}, sql::CastContext::kImplicit),
-               location);
+  return Check(
+      sql::Coerce(std::move(out), TypeOfOid(*this, column.read_as), sql::CastContext::kImplicit),
+      location);
 }
 
 ExprPtr Binder::BindColumnRef(const parser::ColumnRef& ref, Scope* scope) {
+  if (ref.star) {
+    if (ref.name.empty()) Fail("42601", "improper use of \"*\"", ref.location);
+    const std::string schema = ref.name.size() > 1 ? ref.name[ref.name.size() - 2] : "";
+    return BindWholeRow(*this, RequireRelation(*this, schema, ref.name.back(), scope, ref.location),
+                        ref.location);
+  }
   const std::string& name = ref.name.back();
-  if (ref.star) Unsupported("a row reference with \"*\" here", ref.location);
   if (ref.name.size() == 1) {
     const FoundColumn found = FindUnqualified(name, scope, ref.location);
     if (found.column != nullptr) return ReadColumn(*found.column, ref.location);
     if (IsSystemColumn(name) && scope->relations.size() == 1 && scope->relations[0].table) {
       return BindSystemColumn(scope->relations[0], name, ref.location);
     }
-    if (FindRelation("", name, scope) != nullptr) {
-      Unsupported("a whole-row reference (\"" + name + "\")", ref.location);
+    if (const ScopeRelation* relation = FindRelation("", name, scope)) {
+      return BindWholeRow(*this, *relation, ref.location);
     }
     Fail("42703", "column \"" + name + "\" does not exist", ref.location);
   }
-  if (ref.name.size() > 3) {
+  if (ref.name.size() > 4 || (ref.name.size() == 4 && ref.name[0] != catalog_.database().name)) {
     Fail("42601", "improper qualified name (too many dotted names): " + parser::NameText(ref.name),
          ref.location);
   }
-  const std::string schema = ref.name.size() == 3 ? ref.name[0] : "";
+  const std::string schema = ref.name.size() >= 3 ? ref.name[ref.name.size() - 3] : "";
   const std::string& alias = ref.name[ref.name.size() - 2];
-  const ScopeRelation* relation = FindRelation(schema, alias, scope);
-  if (relation == nullptr) {
-    Fail("42P01", "missing FROM-clause entry for table \"" + alias + "\"", ref.location);
-  }
+  const ScopeRelation* relation = &RequireRelation(*this, schema, alias, scope, ref.location);
   const ScopeColumn* match = nullptr;
   for (const ScopeColumn& column : relation->columns) {
     if (column.name != name) continue;
@@ -109,12 +121,7 @@ void Binder::ExpandStar(const parser::ColumnRef& ref, Scope* scope,
   const std::vector<ScopeColumn>* columns = &scope->unqualified;
   if (!ref.name.empty()) {
     const std::string schema = ref.name.size() > 1 ? ref.name[ref.name.size() - 2] : "";
-    const ScopeRelation* relation = FindRelation(schema, ref.name.back(), scope);
-    if (relation == nullptr) {
-      Fail("42P01", "missing FROM-clause entry for table \"" + ref.name.back() + "\"",
-           ref.location);
-    }
-    columns = &relation->columns;
+    columns = &RequireRelation(*this, schema, ref.name.back(), scope, ref.location).columns;
   } else if (scope->relations.empty()) {
     Fail("42601", "SELECT * with no tables specified is not valid", ref.location);
   }
@@ -129,82 +136,6 @@ void Binder::ExpandStar(const parser::ColumnRef& ref, Scope* scope,
     }
     out->push_back(std::move(output));
   }
-}
-
-namespace {
-
-// Types that PostgreSQL 15 has and Borealis does not, so that a client learns what is missing here.
-bool IsPostgresType(std::string_view name) {
-  static constexpr std::string_view kNames[] = {"bit",
-                                                "box",
-                                                "cid",
-                                                "cidr",
-                                                "circle",
-                                                "daterange",
-                                                "datemultirange",
-                                                "inet",
-                                                "int4multirange",
-                                                "int4range",
-                                                "int8multirange",
-                                                "int8range",
-                                                "json",
-                                                "jsonb",
-                                                "jsonpath",
-                                                "line",
-                                                "lseg",
-                                                "macaddr",
-                                                "macaddr8",
-                                                "money",
-                                                "nummultirange",
-                                                "numrange",
-                                                "path",
-                                                "pg_lsn",
-                                                "pg_snapshot",
-                                                "point",
-                                                "polygon",
-                                                "refcursor",
-                                                "regcollation",
-                                                "regconfig",
-                                                "regdictionary",
-                                                "regoper",
-                                                "regoperator",
-                                                "tid",
-                                                "timetz",
-                                                "tsmultirange",
-                                                "tsquery",
-                                                "tsrange",
-                                                "tstzmultirange",
-                                                "tstzrange",
-                                                "tsvector",
-                                                "txid_snapshot",
-                                                "uuid",
-                                                "varbit",
-                                                "xml"};
-  return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
-}
-
-}  // namespace
-
-sql::Type Binder::ResolveType(const parser::TypeName& type) {
-  const std::string text = parser::NameText(type.names);
-  const bool known_schema =
-      type.names.size() == 1 || (type.names.size() == 2 && type.names[0] == "pg_catalog");
-  const sql::TypeInfo* info = known_schema ? sql::FindType(TypeAlias(type.names.back())) : nullptr;
-  if (info == nullptr && known_schema && IsPostgresType(TypeAlias(type.names.back()))) {
-    Unsupported("type \"" + type.names.back() + "\"", type.location);
-  }
-  if (info == nullptr) Fail("42704", "type \"" + text + "\" does not exist", type.location);
-  sql::Type out{info->oid, -1};
-  if (!type.modifiers.empty()) {
-    out.typmod = Check(sql::MakeTypmod(info->oid, type.modifiers), type.location);
-  }
-  if (type.array_dimensions > 0) {
-    if (info->array == 0) {
-      Unsupported("an array of " + sql::FormatType(info->oid), type.location);
-    }
-    out.oid = info->array;
-  }
-  return out;
 }
 
 void Binder::CheckCatalogName(const parser::RelationName& name) {
@@ -266,6 +197,7 @@ void Binder::NoteTable(const catalog::TablePtr& table) {
     if (known->id == table->id) return;
   }
   out_->tables.push_back(table);
+  for (const catalog::ColumnDescriptor& column : table->columns) PrepareType(*this, column.type());
 }
 
 }  // namespace borealis::binder

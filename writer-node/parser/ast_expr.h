@@ -158,6 +158,35 @@ struct SortItem {
   NullsOrder nulls = NullsOrder::kDefault;
 };
 
+enum class FrameMode : uint8_t { kRange, kRows, kGroups };
+enum class FrameBoundKind : uint8_t {
+  kUnboundedPreceding,
+  kPreceding,
+  kCurrentRow,
+  kFollowing,
+  kUnboundedFollowing
+};
+enum class FrameExclusion : uint8_t { kNoOthers, kCurrentRow, kGroup, kTies };
+struct FrameBound {
+  FrameBoundKind kind = FrameBoundKind::kCurrentRow;
+  ExprPtr offset = {};  // of kPreceding and kFollowing
+};
+
+// An item of the WINDOW clause, or what follows OVER. "OVER w" has only `name`; "OVER (w ...)" and
+// "WINDOW v AS (w ...)" have w as `base_name`.
+struct WindowSpec {
+  std::string name;
+  std::string base_name;
+  std::vector<ExprPtr> partition_by;
+  std::vector<SortItem> order_by;
+  bool has_frame = false;  // false: the frame below is the default one
+  FrameMode mode = FrameMode::kRange;
+  FrameBound start = {FrameBoundKind::kUnboundedPreceding};
+  FrameBound end = {FrameBoundKind::kCurrentRow};
+  FrameExclusion exclusion = FrameExclusion::kNoOthers;
+  int location = -1;
+};
+
 // f(a, b), count(*), count(DISTINCT a), string_agg(a ORDER BY b), sum(a) FILTER (WHERE c).
 // CURRENT_TIMESTAMP and its like are functions without arguments of the same name, with
 // sql_value_function set and, for CURRENT_TIMESTAMP(3), one constant argument.
@@ -171,6 +200,11 @@ struct FunctionCall final : Expr {
   bool sql_value_function = false;
   std::vector<SortItem> order_by;
   ExprPtr filter;
+  std::vector<std::string> arg_names;  // of f(a, name => b): {"", "name"}; empty if none is named
+  bool within_group = false;           // order_by is that of WITHIN GROUP (ORDER BY ...)
+  bool grouping = false;               // GROUPING(args); the name is "grouping"
+  bool sql_syntax = false;             // written with key words, like EXTRACT(a FROM b)
+  std::unique_ptr<WindowSpec> over;
 };
 
 struct CaseWhen {
@@ -214,16 +248,30 @@ struct ArrayExpr final : Expr {
   std::vector<ExprPtr> elements;
 };
 
-struct SubscriptExpr final : Expr {  // arg[index]
-  explicit SubscriptExpr(int loc) : Expr(ExprKind::kSubscript, loc) {}
-  ExprPtr arg;
-  ExprPtr index;
+// [upper], or the slice [lower:upper], of which either bound may be null.
+struct Subscript {
+  bool is_slice = false;
+  ExprPtr lower;
+  ExprPtr upper;
 };
 
-struct FieldExpr final : Expr {  // (arg).name
+struct SubscriptExpr final : Expr {  // arg[i][j]
+  explicit SubscriptExpr(int loc) : Expr(ExprKind::kSubscript, loc) {}
+  ExprPtr arg;
+  std::vector<Subscript> subscripts;
+};
+
+struct FieldExpr final : Expr {  // (arg).name, (arg).*
   explicit FieldExpr(int loc) : Expr(ExprKind::kField, loc) {}
   ExprPtr arg;
   std::string name;
+  bool star = false;
+};
+
+// One step into the target of an assignment: a run of subscripts, or else a field.
+struct Indirection {
+  std::vector<Subscript> subscripts;
+  std::string field;
 };
 
 struct CollateExpr final : Expr {

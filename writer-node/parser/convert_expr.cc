@@ -1,4 +1,5 @@
-#include "writer-node/parser/convert.h"
+#include "writer-node/parser/convert_expr.h"
+
 #include "writer-node/parser/parser.h"
 
 namespace borealis::parser {
@@ -195,19 +196,51 @@ ExprPtr Converter::ConvertAExpr(const ::A_Expr* node) {
   Unsupported("this kind of expression", loc);
 }
 
+WindowSpec ConvertWindow(Converter& converter, const ::WindowDef* node) {
+  WindowSpec out;
+  out.location = node->location;
+  out.name = Text(node->name);
+  out.base_name = Text(node->refname);
+  out.partition_by = converter.Expressions(node->partitionClause);
+  ForEach<::SortBy>(node->orderClause, [&](const ::SortBy* item) {
+    out.order_by.push_back(converter.ConvertSort(item));
+  });
+  const auto has = [node](int option) { return (node->frameOptions & option) != 0; };
+  out.has_frame = has(FRAMEOPTION_NONDEFAULT);
+  if (has(FRAMEOPTION_ROWS)) out.mode = FrameMode::kRows;
+  if (has(FRAMEOPTION_GROUPS)) out.mode = FrameMode::kGroups;
+  if (has(FRAMEOPTION_START_OFFSET_PRECEDING)) out.start.kind = FrameBoundKind::kPreceding;
+  if (has(FRAMEOPTION_START_CURRENT_ROW)) out.start.kind = FrameBoundKind::kCurrentRow;
+  if (has(FRAMEOPTION_START_OFFSET_FOLLOWING)) out.start.kind = FrameBoundKind::kFollowing;
+  if (has(FRAMEOPTION_END_OFFSET_PRECEDING)) out.end.kind = FrameBoundKind::kPreceding;
+  if (has(FRAMEOPTION_END_OFFSET_FOLLOWING)) out.end.kind = FrameBoundKind::kFollowing;
+  if (has(FRAMEOPTION_END_UNBOUNDED_FOLLOWING)) out.end.kind = FrameBoundKind::kUnboundedFollowing;
+  if (has(FRAMEOPTION_EXCLUDE_CURRENT_ROW)) out.exclusion = FrameExclusion::kCurrentRow;
+  if (has(FRAMEOPTION_EXCLUDE_GROUP)) out.exclusion = FrameExclusion::kGroup;
+  if (has(FRAMEOPTION_EXCLUDE_TIES)) out.exclusion = FrameExclusion::kTies;
+  out.start.offset = converter.OptionalExpression(node->startOffset);
+  out.end.offset = converter.OptionalExpression(node->endOffset);
+  return out;
+}
+
 ExprPtr Converter::ConvertFunction(const ::FuncCall* node) {
-  if (node->over != nullptr) Unsupported("a window function (OVER)", node->location);
-  if (node->agg_within_group) {
-    Unsupported("an ordered-set aggregate (WITHIN GROUP)", node->location);
-  }
   auto out = std::make_unique<FunctionCall>(node->location);
   out->name = ConvertName(node->funcname);
+  if (Length(node->args) > 100) {
+    Fail("54023", "cannot pass more than 100 arguments to a function", node->location);
+  }
   ForEach<::Node>(node->args, [&](const ::Node* arg) {
     if (Tag(arg) == T_NamedArgExpr) {
-      Unsupported("a named argument", As<::NamedArgExpr>(arg)->location);
+      out->arg_names.resize(static_cast<size_t>(Length(node->args)));
+      out->arg_names[out->args.size()] = Text(As<::NamedArgExpr>(arg)->name);
+      arg = As<::Node>(As<::NamedArgExpr>(arg)->arg);
     }
     out->args.push_back(Expression(arg));
   });
+  if (node->over != nullptr)
+    out->over = std::make_unique<WindowSpec>(ConvertWindow(*this, node->over));
+  out->within_group = node->agg_within_group;
+  out->sql_syntax = node->funcformat == COERCE_SQL_SYNTAX;
   out->star = node->agg_star;
   out->distinct = node->agg_distinct;
   out->variadic = node->func_variadic;
@@ -256,28 +289,54 @@ ExprPtr Converter::ConvertCase(const ::CaseExpr* node) {
   return out;
 }
 
-ExprPtr Converter::ConvertIndirection(const ::A_Indirection* node) {
-  ExprPtr arg = Expression(node->arg);
+namespace {
+
+// Converts subscripts and field names. A star becomes a step with neither.
+std::vector<Indirection> ConvertSteps(Converter& converter, const ::List* list) {
   // Each step adds a level to the tree, though the grammar keeps them in one list.
-  if (depth_ + Length(node->indirection) > kMaxDepth) {
-    Fail("54001", "statement too complex: too many subscripts");
+  const Converter::Enter enter(&converter, Length(list));
+  std::vector<Indirection> steps;
+  ForEach<::Node>(list, [&](const ::Node* step) {
+    const bool is_subscript = Tag(step) == T_A_Indices;
+    if (!is_subscript || steps.empty() || steps.back().subscripts.empty()) steps.emplace_back();
+    if (Tag(step) == T_String) steps.back().field = Text(As<::String>(step)->sval);
+    if (!is_subscript) return;
+    const auto* indices = As<::A_Indices>(step);
+    steps.back().subscripts.push_back({indices->is_slice,
+                                       converter.OptionalExpression(indices->lidx),
+                                       converter.OptionalExpression(indices->uidx)});
+  });
+  return steps;
+}
+
+}  // namespace
+
+std::vector<Indirection> ConvertTargetIndirection(Converter& converter, const ::List* list) {
+  std::vector<Indirection> steps = ConvertSteps(converter, list);
+  if (!steps.empty() && steps.back().subscripts.empty() && steps.back().field.empty()) {
+    Fail("0A000", "row expansion via \"*\" is not supported here");
   }
-  ForEach<::Node>(node->indirection, [&](const ::Node* step) {
-    if (Tag(step) == T_String) {
+  return steps;
+}
+
+ExprPtr Converter::ConvertIndirection(const ::A_Indirection* node) {
+  std::vector<Indirection> steps = ConvertSteps(*this, node->indirection);
+  const Enter enter(this, static_cast<int>(steps.size()));
+  ExprPtr arg = Expression(node->arg);
+  for (Indirection& step : steps) {
+    if (step.subscripts.empty()) {
       auto out = std::make_unique<FieldExpr>(arg->location);
       out->arg = std::move(arg);
-      out->name = Text(As<::String>(step)->sval);
+      out->star = step.field.empty();
+      out->name = std::move(step.field);
       arg = std::move(out);
-      return;
+    } else {
+      auto out = std::make_unique<SubscriptExpr>(arg->location);
+      out->arg = std::move(arg);
+      out->subscripts = std::move(step.subscripts);
+      arg = std::move(out);
     }
-    if (Tag(step) != T_A_Indices) Unsupported("selection of all fields of a composite value");
-    auto* indices = As<::A_Indices>(step);
-    if (indices->is_slice) Unsupported("an array slice");
-    auto out = std::make_unique<SubscriptExpr>(arg->location);
-    out->arg = std::move(arg);
-    out->index = Expression(indices->uidx);
-    arg = std::move(out);
-  });
+  }
   return arg;
 }
 
@@ -335,10 +394,6 @@ BooleanTestKind ConvertTest(::BoolTestType type) {
 
 const char* RareName(::NodeTag tag) {
   switch (tag) {
-    case T_WindowFunc:
-      return "a window function";
-    case T_GroupingFunc:
-      return "GROUPING";
     case T_GroupingSet:
       return "GROUPING SETS, ROLLUP or CUBE";
     case T_XmlExpr:
@@ -418,6 +473,13 @@ ExprPtr Converter::ConvertRare(const ::Node* node) {
       out->collation = ConvertName(collate->collname);
       return out;
     }
+    case T_GroupingFunc: {
+      auto out = std::make_unique<FunctionCall>(As<::GroupingFunc>(node)->location);
+      out->name = {"grouping"};
+      out->grouping = true;
+      out->args = Expressions(As<::GroupingFunc>(node)->args);
+      return out;
+    }
     case T_SQLValueFunction:
       return ConvertValueFunction(As<::SQLValueFunction>(node));
     case T_SetToDefault:
@@ -449,9 +511,16 @@ TypeName Converter::ConvertType(const ::TypeName* node) {
 
 SortItem Converter::ConvertSort(const ::SortBy* node) {
   SortItem out;
-  if (node->sortby_dir == SORTBY_USING) Unsupported("ORDER BY ... USING", node->location);
   out.expr = Expression(node->node);
   out.descending = node->sortby_dir == SORTBY_DESC;
+  if (node->sortby_dir == SORTBY_USING) {
+    const std::string op = ConvertName(node->useOp).back();
+    out.descending = op == ">" || op == "~>~";
+    if (!out.descending && op != "<" && op != "~<~") {
+      Fail("42809", "operator " + op + " is not a valid ordering operator", node->location,
+           "Ordering operators must be \"<\" or \">\" members of btree operator families.");
+    }
+  }
   out.nulls =
       node->sortby_nulls == SORTBY_NULLS_FIRST
           ? NullsOrder::kFirst

@@ -60,15 +60,15 @@ std::string FunctionText(const FunctionCall& f, bool unqualified) {
   }
   std::string out = QualifiedText(f.name) + "(";
   if (f.distinct) out += "DISTINCT ";
-  if (f.variadic) {
-    for (size_t i = 0; i < f.args.size(); ++i) {
-      if (i > 0) out += ", ";
-      if (i + 1 == f.args.size()) out += "VARIADIC ";
-      out += ExprText(*f.args[i], unqualified);
-    }
-  } else {
-    out += f.star ? "*" : ListText(f.args, unqualified);
+  if (f.star) out += "*";
+  for (size_t i = 0; i < f.args.size(); ++i) {
+    if (i > 0) out += ", ";
+    if (f.variadic && i + 1 == f.args.size()) out += "VARIADIC ";
+    if (!f.arg_names.empty() && !f.arg_names[i].empty())
+      out += QuoteIdentifier(f.arg_names[i]) + " => ";
+    out += ExprText(*f.args[i], unqualified);
   }
+  if (f.within_group) out += ") WITHIN GROUP (";
   for (size_t i = 0; i < f.order_by.size(); ++i) {
     out += i == 0 ? " ORDER BY " : ", ";
     out += ExprText(*f.order_by[i].expr, unqualified);
@@ -78,6 +78,20 @@ std::string FunctionText(const FunctionCall& f, bool unqualified) {
   }
   out += ")";
   if (f.filter != nullptr) out += " FILTER (WHERE " + ExprText(*f.filter, unqualified) + ")";
+  // No stored expression may have a window; this much lets the binder refuse it.
+  if (f.over != nullptr) out += " OVER ()";
+  return out;
+}
+
+std::string SubscriptText(const SubscriptExpr& s, bool unqualified) {
+  std::string out = "(" + ExprText(*s.arg, unqualified) + ")";
+  for (const Subscript& each : s.subscripts) {
+    out += "[";
+    if (each.lower != nullptr) out += ExprText(*each.lower, unqualified);
+    if (each.is_slice) out += ":";
+    if (each.upper != nullptr) out += ExprText(*each.upper, unqualified);
+    out += "]";
+  }
   return out;
 }
 
@@ -231,11 +245,10 @@ std::string ExprText(const Expr& e, bool unqualified) {
     case ExprKind::kArray:
       return "ARRAY[" + ListText(To<ArrayExpr>(e).elements, unqualified) + "]";
     case ExprKind::kSubscript:
-      return "(" + ExprText(*To<SubscriptExpr>(e).arg, unqualified) + ")[" +
-             ExprText(*To<SubscriptExpr>(e).index, unqualified) + "]";
+      return SubscriptText(To<SubscriptExpr>(e), unqualified);
     case ExprKind::kField:
       return "(" + ExprText(*To<FieldExpr>(e).arg, unqualified) + ")." +
-             QuoteIdentifier(To<FieldExpr>(e).name);
+             (To<FieldExpr>(e).star ? "*" : QuoteIdentifier(To<FieldExpr>(e).name));
     case ExprKind::kCollate:
       return "(" + ExprText(*To<CollateExpr>(e).arg, unqualified) + " COLLATE " +
              QualifiedText(To<CollateExpr>(e).collation) + ")";

@@ -1,0 +1,352 @@
+// Chooses among the overloads of a function or operator, by the rules of chapter 10 of PostgreSQL's
+// manual, and determines the types of polymorphic parameters.
+#include <algorithm>
+
+#include "common/sql/coerce.h"
+#include "common/sql/functions.h"
+#include "common/sql/missing.h"
+#include "common/sql/types/core_types.h"
+#include "common/sql/user_types.h"
+
+namespace borealis::sql {
+namespace {
+
+using ArgTypes = std::span<const Type>;
+
+// An overload as one call sees it.
+struct Candidate {
+  const Function* function = nullptr;
+  std::vector<TypeOid> parameters;  // one for each argument
+  std::vector<size_t> positions;    // in named notation
+};
+using Candidates = std::vector<Candidate>;
+
+// The types that the two families of polymorphic parameters stand for; unknown if nothing tells.
+struct Instantiation {
+  Type element, compatible;
+};
+
+bool IsElementFamily(TypeOid type) {
+  return type == oid::kAnyElement || type == oid::kAnyArray || type == oid::kAnyNonArray ||
+         type == oid::kAnyEnum;
+}
+
+bool IsCompatibleFamily(TypeOid type) {
+  return type >= oid::kAnyCompatible && type <= oid::kAnyCompatibleNonArray;
+}
+
+bool IsArrayParameter(TypeOid type) {
+  return type == oid::kAnyArray || type == oid::kAnyCompatibleArray;
+}
+
+Type WithoutTypmod(Type type) {
+  type.typmod = -1;
+  return type;
+}
+
+bool PlaceNamed(const Function& f, std::span<const std::string> names, Candidate* out) {
+  std::vector<bool> given(f.args.size());
+  for (size_t i = 0; i < names.size(); ++i) {
+    const auto named = std::find(f.arg_names.begin(), f.arg_names.end(), names[i]);
+    if (!names[i].empty() && named == f.arg_names.end()) return false;
+    const size_t position = names[i].empty() ? i : static_cast<size_t>(named - f.arg_names.begin());
+    if (position >= given.size() || given[position]) return false;
+    given[position] = true;
+    out->positions.push_back(position);
+    out->parameters.push_back(f.args[position]);
+  }
+  // Without default values, only the last parameters can be left out.
+  const size_t required =
+      std::max(f.args.size() - f.defaults, f.default_values.empty() ? names.size() : 0);
+  return std::all_of(given.begin(), given.begin() + static_cast<ptrdiff_t>(required),
+                     [](bool each) { return each; });
+}
+
+// Fills *out, unless the function cannot take that many arguments in that notation.
+bool Place(const Function& f, size_t count, const CallNotation& notation, Candidate* out) {
+  out->function = &f;
+  if (count + f.defaults < f.args.size()) return false;
+  if (count > f.args.size() && (!f.variadic || notation.variadic)) return false;
+  if (!notation.names.empty()) return PlaceNamed(f, notation.names, out);
+  for (size_t i = 0; i < count; ++i)
+    out->parameters.push_back(f.args[std::min(i, f.args.size() - 1)]);
+  if (notation.variadic && f.variadic && out->parameters.back() != oid::kAny) {
+    const TypeInfo* element = FindType(out->parameters.back());
+    out->parameters.back() = element->array != 0 ? element->array : oid::kAnyArray;
+  }
+  return true;
+}
+
+// Returns false if the polymorphic arguments do not agree.
+bool Instantiate(const Candidate& candidate, ArgTypes args, Instantiation* out) {
+  std::vector<Type> compatible;
+  for (size_t i = 0; i < args.size(); ++i) {
+    const TypeOid parameter = candidate.parameters[i];
+    if (!IsElementFamily(parameter) && !IsCompatibleFamily(parameter)) continue;
+    if (args[i].oid == oid::kUnknown || args[i].oid == oid::kAnyArray) continue;
+    const Type& base = BaseType(args[i]);
+    const Type type = IsArrayParameter(parameter)  ? ElementType(args[i])
+                      : parameter == oid::kAnyEnum ? base
+                                                   : args[i];
+    if (type.oid == 0) return false;
+    if (parameter == oid::kAnyEnum && (base.definition == nullptr || !base.definition->is_enum())) {
+      return false;
+    }
+    const bool scalar = parameter == oid::kAnyNonArray || parameter == oid::kAnyCompatibleNonArray;
+    if (scalar && IsArrayType(type)) return false;
+    if (IsCompatibleFamily(parameter)) {
+      compatible.push_back(type);
+    } else if (out->element.oid == oid::kUnknown) {
+      out->element = WithoutTypmod(type);
+    } else if (out->element.oid != type.oid) {
+      return false;
+    }
+  }
+  const auto& parameters = candidate.parameters;
+  if (out->element.oid == oid::kUnknown &&
+      std::find(parameters.begin(), parameters.end(), oid::kAnyEnum) != parameters.end()) {
+    return false;
+  }
+  SqlResult<Type> common = CommonType(compatible, "");
+  if (common.ok()) out->compatible = WithoutTypmod(std::move(common).value());
+  return common.ok();
+}
+
+bool IsApplicable(const Candidate& candidate, ArgTypes args) {
+  bool polymorphic = false;
+  for (size_t i = 0; i < args.size(); ++i) {
+    const TypeOid parameter = candidate.parameters[i];
+    if (IsElementFamily(parameter) || IsCompatibleFamily(parameter)) {
+      polymorphic = true;
+    } else if (!CanCoerce(args[i], {parameter, -1}, CastContext::kImplicit)) {
+      return false;
+    }
+  }
+  Instantiation types;
+  return !polymorphic || Instantiate(candidate, args, &types);
+}
+
+// Keeps the candidates for which `counts(parameter, argument)` holds most often.
+template <typename Counts>
+void KeepBest(Candidates* candidates, ArgTypes args, const Counts& counts) {
+  const auto score = [&](const Candidate& candidate) {
+    int total = 0;
+    for (size_t i = 0; i < args.size(); ++i) {
+      total += args[i].oid != oid::kUnknown && counts(candidate.parameters[i], BaseType(args[i]));
+    }
+    return total;
+  };
+  int best = 0;
+  for (const Candidate& candidate : *candidates) best = std::max(best, score(candidate));
+  std::erase_if(*candidates, [&](const Candidate& candidate) { return score(candidate) < best; });
+}
+
+TypeCategory CategoryOf(const Type& type) {
+  const TypeInfo* info = FindType(type);
+  return info != nullptr ? info->category : TypeCategory::kUser;
+}
+
+bool IsPreferredIn(TypeOid type, TypeCategory category) {
+  const TypeInfo* info = FindType(type);
+  return info != nullptr && info->preferred && info->category == category;
+}
+
+// Keeps the candidates that take, for each untyped argument, a string or else the one category that
+// all of them take there, and its preferred type if any does.
+void NarrowUnknowns(ArgTypes args, Candidates* candidates) {
+  Candidates kept = *candidates;
+  for (size_t i = 0; i < args.size(); ++i) {
+    if (args[i].oid != oid::kUnknown) continue;
+    const auto category_of = [i](const Candidate& c) { return CategoryOf({c.parameters[i], -1}); };
+    const auto any = [candidates](const auto& holds) {
+      return std::any_of(candidates->begin(), candidates->end(), holds);
+    };
+    TypeCategory category = category_of(candidates->front());
+    if (any([&](const Candidate& c) { return category_of(c) == TypeCategory::kString; })) {
+      category = TypeCategory::kString;
+    } else if (any([&](const Candidate& c) { return category_of(c) != category; })) {
+      return;
+    }
+    const auto prefers = [&](const Candidate& c) {
+      return IsPreferredIn(c.parameters[i], category);
+    };
+    const bool preferred = any(prefers);
+    std::erase_if(kept, [&](const Candidate& c) {
+      return category_of(c) != category || (preferred && !prefers(c));
+    });
+  }
+  if (!kept.empty()) *candidates = std::move(kept);
+}
+
+// Leaves the best candidates: none if no overload fits, several if the call is ambiguous.
+void SelectCandidates(ArgTypes args, Candidates* candidates) {
+  std::erase_if(*candidates, [&](const Candidate& c) { return !IsApplicable(c, args); });
+  if (candidates->size() <= 1) return;
+  KeepBest(candidates, args,
+           [](TypeOid parameter, const Type& arg) { return parameter == arg.oid; });
+  KeepBest(candidates, args, [](TypeOid parameter, const Type& arg) {
+    return parameter == arg.oid || IsPreferredIn(parameter, CategoryOf(arg));
+  });
+  if (candidates->size() > 1) NarrowUnknowns(args, candidates);
+  if (candidates->size() == 1) return;
+  // If all typed arguments are of one type, take the untyped ones to be of it too.
+  const Type* known = nullptr;
+  for (const Type& arg : args) {
+    if (arg.oid == oid::kUnknown) continue;
+    if (known != nullptr && known->oid != BaseType(arg).oid) return;
+    known = &BaseType(arg);
+  }
+  Candidates fitting = *candidates;
+  if (known != nullptr) {
+    const std::vector<Type> same(args.size(), *known);
+    std::erase_if(fitting, [&](const Candidate& c) { return !IsApplicable(c, same); });
+  }
+  // Of overloads that look alike to this call, one that is not variadic wins.
+  const std::vector<TypeOid> first =
+      fitting.empty() ? std::vector<TypeOid>() : fitting[0].parameters;
+  const auto alike = [&first](const Candidate& c) { return c.parameters == first; };
+  if (fitting.empty() || !std::all_of(fitting.begin(), fitting.end(), alike)) return;
+  const auto rank = [&](const Candidate& c) {
+    return std::pair(c.function->variadic, c.function->args.size());
+  };
+  *candidates = {
+      *std::min_element(fitting.begin(), fitting.end(),
+                        [&](const auto& a, const auto& b) { return rank(a) < rank(b); })};
+}
+
+// Returns the type that a parameter or result declared as `declared` has in this call. `given` is
+// the argument's type, or unknown.
+SqlResult<Type> ConcreteType(TypeOid declared, const Type& given, const Instantiation& types) {
+  const bool typed = given.oid != oid::kUnknown;
+  if (declared == oid::kAny) return typed ? WithoutTypmod(given) : Type{oid::kText, -1};
+  if (typed && (declared == oid::kRecord || declared == oid::kRecordArray)) return BaseType(given);
+  if (!IsElementFamily(declared) && !IsCompatibleFamily(declared)) return Type{declared, -1};
+  if (given.oid == oid::kAnyArray && IsArrayParameter(declared)) return given;
+  const Type& type = IsElementFamily(declared) ? types.element : types.compatible;
+  if (type.oid == oid::kUnknown) {
+    return SqlStatus("42804",
+                     "could not determine polymorphic type because input has type unknown");
+  }
+  if (IsArrayParameter(declared)) return ArrayType(type);
+  return type;
+}
+
+SqlResult<ResolvedFunction> Resolved(const Candidate& candidate, ArgTypes args) {
+  const Function& f = *candidate.function;
+  Instantiation types;
+  Instantiate(candidate, args, &types);
+  ResolvedFunction out;
+  out.function = &f;
+  out.positions = candidate.positions;
+  for (size_t i = 0; i < args.size(); ++i) {
+    SQL_ASSIGN_OR_RETURN(Type type, ConcreteType(candidate.parameters[i], args[i], types));
+    out.arg_types.push_back(type.oid);
+    out.parameter_types.push_back(std::move(type));
+  }
+  SQL_ASSIGN_OR_RETURN(out.result_type, ConcreteType(f.result, Type{}, types));
+  if (f.columns.size() > 1) {
+    std::vector<RecordField> fields;
+    for (const OutParameter& column : f.columns) {
+      SQL_ASSIGN_OR_RETURN(Type type, ConcreteType(column.type, Type{}, types));
+      fields.push_back({std::string(column.name), std::move(type)});
+    }
+    out.result_type = MakeRecordType(std::move(fields));
+  }
+  out.result = out.result_type.oid;
+  return out;
+}
+
+std::vector<Type> PlainTypes(std::span<const TypeOid> oids) {
+  std::vector<Type> types;
+  for (TypeOid type : oids) types.push_back({type, -1});
+  return types;
+}
+
+// Returns the operator that takes exactly these types, where an untyped side counts as having the
+// other side's.
+const Function* ExactOperator(std::span<const Function* const> overloads, ArgTypes args) {
+  TypeOid first = BaseType(args.front()).oid, last = BaseType(args.back()).oid;
+  if (first == oid::kUnknown) first = last;
+  if (last == oid::kUnknown) last = first;
+  for (const Function* f : overloads) {
+    if (f->args.size() == args.size() && f->args.front() == first && f->args.back() == last)
+      return f;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+SqlResult<ResolvedFunction> ResolveAmong(std::string_view name,
+                                         std::span<const Function* const> overloads, ArgTypes args,
+                                         const CallNotation& notation) {
+  Candidates candidates;
+  for (const Function* f : overloads) {
+    if (!Place(*f, args.size(), notation, &candidates.emplace_back())) candidates.pop_back();
+  }
+  SelectCandidates(args, &candidates);
+  if (candidates.size() == 1) return Resolved(candidates[0], args);
+  std::string signature = "function " + std::string(name) + "(";
+  for (size_t i = 0; i < args.size(); ++i) {
+    if (i > 0) signature += ", ";
+    if (!notation.names.empty() && !notation.names[i].empty())
+      signature += notation.names[i] + " => ";
+    signature += TypeName(args[i]);
+  }
+  if (!candidates.empty()) {
+    return SqlStatus("42725", signature + ") is not unique")
+        .WithHint(
+            "Could not choose a best candidate function. You might need to add explicit type "
+            "casts.");
+  }
+  if (overloads.empty() && IsPostgresFunction(name)) return FeatureNotSupported(signature + ")");
+  return SqlStatus("42883", signature + ") does not exist")
+      .WithHint(
+          "No function matches the given name and argument types. You might need to add explicit "
+          "type casts.");
+}
+
+SqlResult<ResolvedFunction> ResolveFunction(std::string_view name, ArgTypes args,
+                                            const CallNotation& notation) {
+  return ResolveAmong(name, FunctionsNamed(name), args, notation);
+}
+
+SqlResult<ResolvedFunction> ResolveFunction(std::string_view name, std::span<const TypeOid> args) {
+  return ResolveFunction(name, PlainTypes(args));
+}
+
+SqlResult<ResolvedFunction> ResolveOperator(std::string_view op, ArgTypes args) {
+  if (op == "!=") op = "<>";
+  const auto overloads = OperatorsNamed(op);
+  if (const Function* exact = ExactOperator(overloads, args)) {
+    return Resolved({exact, exact->args, {}}, args);
+  }
+  Candidates candidates;
+  for (const Function* f : overloads) {
+    if (f->args.size() == args.size()) candidates.push_back({f, f->args, {}});
+  }
+  SelectCandidates(args, &candidates);
+  if (candidates.size() == 1) return Resolved(candidates[0], args);
+  const bool prefix = args.size() == 1;
+  const std::string text =
+      (prefix ? "" : TypeName(args[0]) + " ") + std::string(op) + " " + TypeName(args.back());
+  if (!candidates.empty()) {
+    return SqlStatus("42725", "operator is not unique: " + text)
+        .WithHint(
+            "Could not choose a best candidate operator. You might need to add explicit type "
+            "casts.");
+  }
+  if (overloads.empty() && IsPostgresOperator(op)) return FeatureNotSupported("operator " + text);
+  return SqlStatus("42883", "operator does not exist: " + text)
+      .WithHint(prefix ? "No operator matches the given name and argument type. You might need to "
+                         "add an explicit type cast."
+                       : "No operator matches the given name and argument types. You might need to "
+                         "add explicit type casts.");
+}
+
+SqlResult<ResolvedFunction> ResolveOperator(std::string_view op, TypeOid left, TypeOid right) {
+  const Type both[] = {{left, -1}, {right, -1}};
+  return ResolveOperator(op, ArgTypes(both).subspan(left == 0 ? 1 : 0));
+}
+
+}  // namespace borealis::sql
