@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/sql/error.h"
@@ -107,6 +108,10 @@ class SessionContext {
   virtual SqlResult<int64_t> LastVal() { return FeatureNotSupported("lastval here"); }
   virtual SqlStatus SetVal(uint32_t sequence, int64_t value, bool is_called) {
     return FeatureNotSupported("setval here");
+  }
+  // Returns last_value and is_called, as SELECT from the sequence shows them.
+  virtual SqlResult<std::pair<int64_t, bool>> SequenceState(uint32_t sequence) {
+    return FeatureNotSupported("reading a sequence here");
   }
   // Raw name of a sequence owned by a column, for pg_get_serial_sequence; none if there is none.
   virtual SqlResult<std::optional<std::string>> SerialSequence(std::string_view table,

@@ -290,6 +290,13 @@ sql::SqlResult<int64_t> Session::CurrVal(uint32_t oid) {
   return it->second;
 }
 
+sql::SqlResult<std::pair<int64_t, bool>> Session::SequenceState(uint32_t oid) {
+  SQL_ASSIGN_OR_RETURN(catalog::SequencePtr sequence, SequenceByOid(oid));
+  SQL_ASSIGN_OR_RETURN_BASE(const catalog::Catalog::SequenceState state,
+                            services_.catalog->ReadSequence(block_.txn(), *sequence));
+  return std::pair(state.last_value, state.is_called);
+}
+
 sql::SqlResult<int64_t> Session::LastVal() {
   if (!last_sequence_) return SqlStatus("55000", "lastval is not yet defined in this session");
   return sequence_values_[*last_sequence_];
@@ -492,24 +499,6 @@ std::optional<uint32_t> Session::FindRelation(const std::vector<std::string>& na
   if (name.size() != 1) return std::nullopt;
   for (const std::string& schema : SearchPath(true)) {
     if (auto oid = find(schema, name[0])) return oid;
-  }
-  return std::nullopt;
-}
-
-std::optional<std::string> Session::IndexDefinition(uint32_t index_oid, int column) {
-  auto index = StatementCatalog()->FindIndexByOid(index_oid);
-  if (!index) return std::nullopt;
-  return catalog::IndexDefinition(*index->table, *index->table->FindIndex(index->index), column);
-}
-
-std::optional<std::string> Session::ConstraintDefinition(uint32_t constraint_oid, bool pretty) {
-  catalog::SnapshotPtr catalog = StatementCatalog();
-  for (const auto& [id, table] : catalog->tables()) {
-    for (const catalog::ConstraintDescriptor& constraint : table->constraints) {
-      if (constraint.oid == constraint_oid) {
-        return catalog::ConstraintDefinition(*catalog, *table, constraint, pretty);
-      }
-    }
   }
   return std::nullopt;
 }

@@ -11,57 +11,6 @@ namespace {
 // Longer texts are planned but not kept: a bulk INSERT would push everything else out.
 constexpr size_t kTextBytesMax = 16 * 1024;
 
-bool UsesVirtual(const planner::PlanNode* node) {
-  using planner::NodeKind;
-  if (node == nullptr) return false;
-  switch (node->kind) {
-    case NodeKind::kVirtualScan:
-      return true;
-    case NodeKind::kResult:
-    case NodeKind::kValues:
-    case NodeKind::kTableScan:
-    case NodeKind::kIndexScan:
-    case NodeKind::kPointGet:
-    case NodeKind::kFunctionScan:
-      return false;
-    case NodeKind::kNestedLoop: {
-      const auto* join = static_cast<const planner::NestedLoop*>(node);
-      return UsesVirtual(join->left.get()) || UsesVirtual(join->right.get());
-    }
-    case NodeKind::kHashJoin: {
-      const auto* join = static_cast<const planner::HashJoin*>(node);
-      return UsesVirtual(join->left.get()) || UsesVirtual(join->right.get());
-    }
-    case NodeKind::kLookupJoin:
-      return UsesVirtual(static_cast<const planner::LookupJoin*>(node)->left.get());
-    case NodeKind::kSetOp: {
-      const auto* op = static_cast<const planner::SetOp*>(node);
-      return UsesVirtual(op->left.get()) || UsesVirtual(op->right.get());
-    }
-    case NodeKind::kFilter:
-    case NodeKind::kProject:
-    case NodeKind::kAggregate:
-    case NodeKind::kDistinct:
-    case NodeKind::kSort:
-    case NodeKind::kLimit:
-    case NodeKind::kMaterialize:
-    case NodeKind::kLockRows:
-    case NodeKind::kInsert:
-    case NodeKind::kUpdate:
-    case NodeKind::kDelete:
-      return UsesVirtual(static_cast<const planner::UnaryNode*>(node)->child.get());
-  }
-  return true;
-}
-
-bool UsesVirtual(const planner::Plan& plan) {
-  if (UsesVirtual(plan.root.get())) return true;
-  for (const planner::Subplan& subplan : plan.subplans) {
-    if (UsesVirtual(subplan.plan.get())) return true;
-  }
-  return false;
-}
-
 std::string CacheKey(std::string_view text, const std::vector<uint32_t>& types,
                      const std::vector<std::string>& search_path) {
   std::string key;
@@ -79,7 +28,8 @@ std::string CacheKey(std::string_view text, const std::vector<uint32_t>& types,
 bool IsPlanned(const parser::Statement& statement) {
   using parser::StatementKind;
   return statement.kind == StatementKind::kSelect || statement.kind == StatementKind::kInsert ||
-         statement.kind == StatementKind::kUpdate || statement.kind == StatementKind::kDelete;
+         statement.kind == StatementKind::kUpdate || statement.kind == StatementKind::kDelete ||
+         statement.kind == StatementKind::kMerge;
 }
 
 bool PlanStands(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog) {
@@ -116,7 +66,7 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
   options.text = query->text;
   SQL_ASSIGN_OR_RETURN(auto bound, binder::Bind(*query->statement, options));
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound)));
-  query->uses_virtual = UsesVirtual(*plan);
+  query->uses_virtual = plan->reads_virtual_tables;
   query->plan = plan;
   query->planned_for = catalog->number();
   query->planned_path = search_path;

@@ -19,31 +19,15 @@ constexpr size_t kKeptBytesMax = 256u << 20;
 constexpr size_t kAskedAheadBytesMax = 16u << 20;
 
 std::string TagOf(const planner::Plan& plan, uint64_t rows) {
-  switch (plan.command) {
-    case planner::CommandKind::kSelect:
-      return "SELECT " + std::to_string(rows);
-    case planner::CommandKind::kInsert:
-      return "INSERT 0 " + std::to_string(rows);
-    case planner::CommandKind::kUpdate:
-      return "UPDATE " + std::to_string(rows);
-    case planner::CommandKind::kDelete:
-      return "DELETE " + std::to_string(rows);
-  }
-  return "";
+  const bool insert = plan.command == planner::CommandKind::kInsert;
+  return std::string(planner::CommandName(plan.command)) + (insert ? " 0 " : " ") +
+         std::to_string(rows);
 }
 
+// Names a statement that writes or locks.
 std::string_view CommandOf(const planner::Plan& plan) {
-  switch (plan.command) {
-    case planner::CommandKind::kSelect:
-      return "SELECT FOR UPDATE";
-    case planner::CommandKind::kInsert:
-      return "INSERT";
-    case planner::CommandKind::kUpdate:
-      return "UPDATE";
-    case planner::CommandKind::kDelete:
-      return "DELETE";
-  }
-  return "";
+  const bool locks = plan.command == planner::CommandKind::kSelect && !plan.modifying_ctes;
+  return locks ? "SELECT FOR UPDATE" : planner::CommandName(plan.command);
 }
 
 }  // namespace

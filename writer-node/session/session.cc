@@ -24,6 +24,7 @@ Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, i
       session_started_(manager->services().loop->clock().Wall()),
       state_changed_(session_started_),
       cancel_event_(*manager->services().loop) {
+  virtual_tables_.session = this;
   virtual_tables_.settings = [this] { return settings_.Describe(); };
   virtual_tables_.activity = [this] { return VisibleActivity(); };
 }

@@ -17,6 +17,7 @@
 #include "common/sql/io.h"
 #include "common/sql/session_context.h"
 #include "writer-node/binder/binder.h"
+#include "writer-node/binder/snapshot_lookup.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/pgwire/connection.h"
 #include "writer-node/session/advisory_locks.h"
@@ -304,8 +305,8 @@ class Session final : private sql::SessionContext, private StatementContext {
   std::optional<std::string> DatabaseName(uint32_t oid) override;
   std::optional<RelationName> FindRelationName(uint32_t oid) override;
   std::optional<uint32_t> FindRelation(const std::vector<std::string>& name) override;
-  std::optional<std::string> IndexDefinition(uint32_t index_oid, int column) override;
-  std::optional<std::string> ConstraintDefinition(uint32_t constraint_oid, bool pretty) override;
+  sql::CatalogLookup* Catalog() override { return &lookup_; }
+  SqlResult<std::pair<int64_t, bool>> SequenceState(uint32_t sequence) override;
   SqlResult<catalog::SequencePtr> SequenceByOid(uint32_t oid);
   // Roles that are no superusers see of others' sessions only that they are there.
   std::vector<catalog::ActivityRow> VisibleActivity() const;
@@ -326,6 +327,7 @@ class Session final : private sql::SessionContext, private StatementContext {
   uint32_t role_oid_ = 0;
   bool slot_taken_ = false;
 
+  binder::SnapshotLookup lookup_{this, [this] { return StatementCatalog(); }};
   Settings settings_;
   AdvisoryLocks locks_;
   TransactionBlock block_;
