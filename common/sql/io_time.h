@@ -22,7 +22,5 @@ void DateTimeOutput(TypeOid type, int64_t value, std::string* out);
 SqlResult<int64_t> RoundTimestamp(int64_t timestamp, int32_t precision);
 // iso: as IntervalStyle iso_8601 has it. Appends.
 void IntervalOutput(const Interval& value, bool iso, std::string* out);
-// ".05" of 50000 microseconds. Appends.
-void AppendFraction(int micros, std::string* out);
 
 }  // namespace borealis::sql

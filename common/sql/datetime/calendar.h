@@ -47,6 +47,17 @@ inline int64_t IsoYearStart(int64_t year) {
   const int64_t january_4 = DaysFromCivil(year, 1, 4);
   return january_4 - (Weekday(january_4) + 6) % 7;
 }
+struct IsoWeekDate {
+  int64_t year = 0;
+  int64_t week = 0;
+  int64_t day_of_year = 0;  // from the first day of the first week
+};
+inline IsoWeekDate IsoWeekDateOf(int64_t date) {
+  // A week belongs to the year of its Thursday.
+  const int64_t year = CivilOfDate(date - (Weekday(date) + 6) % 7 + 3).year;
+  const int64_t days = date - IsoYearStart(year);
+  return {year, days / 7 + 1, days + 1};
+}
 inline int64_t DateOf(const CivilTime& civil) {
   return DaysFromCivil(civil.year, civil.month, civil.day);
 }
