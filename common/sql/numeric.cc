@@ -729,7 +729,7 @@ SqlResult<Numeric> Numeric::ApplyTypmod(int32_t typmod) const {
   if (rounded.digits() - rounded.scale_ > precision - scale && !rounded.is_zero()) {
     const int whole = precision - scale;
     return overflow(field + "must round to an absolute value less than " +
-                    (whole > 0 ? "10^" + std::to_string(whole) : "1") + ".");
+                    (whole != 0 ? "10^" + std::to_string(whole) : "1") + ".");
   }
   return rounded;
 }

@@ -1,171 +1,14 @@
-// to_char() of numbers: the template patterns of PostgreSQL's chapter "Data Type Formatting
-// Functions", with the C locale's marks. A format is parsed into tokens, each of which then writes
-// its place of the number. What PostgreSQL answers by accident is refused.
+// to_char() of numbers, with the C locale's marks. Each token of the template writes its place of
+// the number.
 #include <algorithm>
 #include <cmath>
 
 #include "common/sql/functions_internal.h"
+#include "common/sql/numbers/number_format.h"
+#include "common/sql/text/ascii.h"
 
-namespace borealis::sql {
+namespace borealis::sql::number_format {
 namespace {
-
-enum class Mark : uint8_t {
-  kText,
-  kDigit,      // 9 or 0
-  kPoint,      // . or D
-  kGroup,      // , or G
-  kCurrency,   // L
-  kSign,       // S: beside the number
-  kMinus,      // MI: where it stands, as the next two
-  kPlus,       // PL
-  kPlusMinus,  // SG
-  kAngle,      // PR: <12>
-  kOrdinal,    // TH
-  kShift,      // V
-  kExponent,   // EEEE
-  kRoman,      // RN
-  kFill,       // FM
-  kNone,       // what PostgreSQL knows but does not do
-};
-struct Pattern {
-  std::string_view name;
-  Mark mark;
-};
-constexpr Pattern kPatterns[] = {
-    {"EEEE", Mark::kExponent}, {"FM", Mark::kFill},  {"MI", Mark::kMinus},
-    {"PL", Mark::kPlus},       {"PR", Mark::kAngle}, {"RN", Mark::kRoman},
-    {"SG", Mark::kPlusMinus},  {"SP", Mark::kNone},  {"TH", Mark::kOrdinal},
-    {"9", Mark::kDigit},       {"0", Mark::kDigit},  {".", Mark::kPoint},
-    {",", Mark::kGroup},       {"B", Mark::kNone},   {"C", Mark::kNone},
-    {"D", Mark::kPoint},       {"G", Mark::kGroup},  {"L", Mark::kCurrency},
-    {"S", Mark::kSign},        {"V", Mark::kShift}};
-
-struct Token {
-  Mark mark = Mark::kText;
-  std::string text;  // as written
-};
-
-struct NumberFormat {
-  std::vector<Token> tokens;
-  bool fill = true;
-  int whole = 0, fraction = 0;  // digits before and after the point
-  int shift = 0;                // those after V
-  int zero_from = -1;           // the first 0 among the whole digits
-  int zero_until = 0;           // how many digits of the fraction a 0 demands
-  size_t last_digit = 0;        // a token
-  uint32_t seen = 0;            // marks
-
-  bool Has(std::initializer_list<Mark> marks) const {
-    for (Mark m : marks) {
-      if ((seen >> static_cast<int>(m) & 1) != 0) return true;
-    }
-    return false;
-  }
-};
-
-SqlStatus Misplaced(std::string_view what) {
-  return SqlStatus("42601", std::string(what));
-}
-SqlStatus Refused(std::string_view text) {
-  return FeatureNotSupported("\"" + std::string(text) + "\" at this place of a number format");
-}
-
-Token NextToken(std::string_view* rest) {
-  for (const Pattern& pattern : kPatterns) {
-    const std::string_view word = rest->substr(0, pattern.name.size());
-    std::string small(pattern.name);
-    for (char& c : small) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-    if (word != pattern.name && word != small) continue;
-    rest->remove_prefix(word.size());
-    return {pattern.mark, std::string(word)};
-  }
-  return {Mark::kText, TakeFormatText(rest)};
-}
-
-SqlStatus AddDigit(bool zero, NumberFormat* f) {
-  if (f->Has({Mark::kExponent})) return Misplaced("\"EEEE\" must be the last pattern used");
-  if (f->Has({Mark::kAngle})) return Misplaced("\"9\" must be ahead of \"PR\"");
-  f->last_digit = f->tokens.size();
-  if (f->Has({Mark::kPoint})) {
-    ++f->fraction;
-    if (zero) f->zero_until = f->fraction;
-    return {};
-  }
-  if (f->Has({Mark::kShift})) {
-    if (zero) return Refused("0");
-    ++f->shift;
-  }
-  if (zero && f->zero_from < 0) f->zero_from = f->whole;
-  ++f->whole;
-  return {};
-}
-
-// Whether a mark may stand after those before it.
-SqlStatus CheckMark(Mark mark, const NumberFormat& f) {
-  const bool placed = f.Has({Mark::kMinus, Mark::kPlus, Mark::kPlusMinus, Mark::kAngle});
-  switch (mark) {
-    case Mark::kPoint:
-      if (f.Has({Mark::kPoint})) return Misplaced("multiple decimal points");
-      if (!f.Has({Mark::kShift})) return {};
-      return Misplaced("cannot use \"V\" and decimal point together");
-    case Mark::kShift:
-      if (!f.Has({Mark::kPoint})) return {};
-      return Misplaced("cannot use \"V\" and decimal point together");
-    case Mark::kSign:
-      if (f.Has({Mark::kSign})) return Misplaced("cannot use \"S\" twice");
-      if (!placed) return {};
-      return Misplaced("cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together");
-    case Mark::kMinus:
-    case Mark::kPlus:
-    case Mark::kPlusMinus:
-      if (!f.Has({Mark::kSign, Mark::kAngle})) return {};
-      return Misplaced("cannot use \"S\" or \"PR\" and \"PL\"/\"MI\"/\"SG\" together");
-    case Mark::kAngle:
-      if (!placed && !f.Has({Mark::kSign})) return {};
-      return Misplaced("cannot use \"PR\" and \"S\"/\"PL\"/\"MI\"/\"SG\" together");
-    default:
-      return {};
-  }
-}
-
-SqlResult<NumberFormat> ParseFormat(std::string_view rest) {
-  NumberFormat f;
-  size_t point = SIZE_MAX, sign = SIZE_MAX;
-  bool sign_leads = false;
-  while (!rest.empty()) {
-    Token token = NextToken(&rest);
-    if (token.mark == Mark::kNone) return Refused(token.text);
-    SQL_RETURN_IF_ERROR(CheckMark(token.mark, f));
-    if (token.mark == Mark::kDigit) SQL_RETURN_IF_ERROR(AddDigit(token.text == "0", &f));
-    if (token.mark == Mark::kPoint) point = f.tokens.size();
-    if (token.mark == Mark::kSign) {
-      sign = f.tokens.size();
-      sign_leads = !f.Has({Mark::kDigit, Mark::kPoint});
-    }
-    f.seen |= 1u << static_cast<int>(token.mark);
-    if (token.mark == Mark::kFill)
-      f.fill = false;
-    else
-      f.tokens.push_back(std::move(token));
-  }
-  if (f.Has({Mark::kExponent}) &&
-      f.Has({Mark::kFill, Mark::kSign, Mark::kMinus, Mark::kPlus, Mark::kPlusMinus, Mark::kAngle,
-             Mark::kOrdinal, Mark::kShift, Mark::kRoman})) {
-    return Misplaced("\"EEEE\" is incompatible with other formats");
-  }
-  if (f.Has({Mark::kRoman}) && (f.seen & ~(1u << static_cast<int>(Mark::kRoman) |
-                                           1u << static_cast<int>(Mark::kFill) | 1u)) != 0) {
-    return Refused("RN");
-  }
-  if (!sign_leads && sign != SIZE_MAX &&
-      (f.last_digit > sign || (point != SIZE_MAX && point > sign)))
-    return Refused("S");
-  if (point != SIZE_MAX && f.fraction == 0 && f.whole > 0 && !f.Has({Mark::kExponent})) {
-    if (point + 1 < f.tokens.size()) return Refused(".");
-    f.tokens.pop_back();  // PostgreSQL leaves it out
-  }
-  return f;
-}
 
 // The digits of a number as a format places them.
 struct Digits {
@@ -195,7 +38,7 @@ SqlResult<Digits> DigitsFor(const NumberFormat& f, Numeric value, int precise, b
   d.overflow = static_cast<int>(d.whole.size()) > f.whole;
   d.kept = precise;
   if (d.overflow) return d;
-  d.whole_only = !value.is_finite() || precise < std::min(f.fraction, 1);
+  d.whole_only = !value.is_finite() || precise == 0;
   if (!f.fill) {
     const size_t last = d.fraction.find_last_not_of('0');
     const int needed = last == std::string::npos ? 0 : static_cast<int>(last) + 1;
@@ -217,9 +60,11 @@ class NumberWriter {
 
   std::string Run() {
     for (size_t i = 0; i < f_.tokens.size(); ++i) {
-      if (f_.tokens[i].mark == Mark::kPoint && d_.whole_only) break;
+      const Mark mark = f_.tokens[i].mark;
+      if (mark == Mark::kPoint && d_.whole_only) break;
       Write(f_.tokens[i]);
-      if (f_.tokens[i].mark == Mark::kDigit && i == f_.last_digit) SignAfter();
+      const bool ends_in_point = f_.Has({Mark::kPoint}) && f_.fraction == 0;
+      if (ends_in_point ? mark == Mark::kPoint : mark == Mark::kDigit && i == f_.last_digit) SignAfter();
     }
     return std::move(out_);
   }
@@ -234,7 +79,7 @@ class NumberWriter {
     begun_ = true;
     if (f_.Has({Mark::kMinus, Mark::kPlusMinus})) return;
     if (f_.Has({Mark::kSign})) {
-      if (SignLeads()) out_ += d_.negative ? '-' : '+';
+      if (f_.sign_leads) out_ += d_.negative ? '-' : '+';
     } else if (d_.negative) {
       out_ += f_.Has({Mark::kAngle}) ? '<' : '-';
     } else {
@@ -242,19 +87,12 @@ class NumberWriter {
     }
   }
   void SignAfter() {
-    if (f_.Has({Mark::kSign}) && !SignLeads()) out_ += d_.negative ? '-' : '+';
+    if (f_.Has({Mark::kSign}) && !f_.sign_leads) out_ += d_.negative ? '-' : '+';
     if (!f_.Has({Mark::kAngle})) return;
     if (d_.negative)
       out_ += '>';
     else
       Blank();
-  }
-  bool SignLeads() const {
-    for (const Token& token : f_.tokens) {
-      if (token.mark == Mark::kSign) return true;
-      if (token.mark == Mark::kDigit || token.mark == Mark::kPoint) return false;
-    }
-    return false;
   }
 
   void WriteDigit() {
@@ -312,10 +150,13 @@ class NumberWriter {
   }
   // Only whole numbers from 0 on have one.
   void WriteOrdinal(bool small) {
-    if (d_.negative || d_.whole_only || d_.overflow || f_.fraction > 0) return;
+    if (d_.negative || d_.overflow || f_.Has({Mark::kPoint})) return;
     const std::string& digits = d_.whole;
-    const int64_t last = std::stoll("0" + digits.substr(digits.size() < 2 ? 0 : digits.size() - 2));
-    for (char c : OrdinalSuffix(last)) out_ += static_cast<char>(small ? c : c - 32);
+    if (digits.empty() || !ascii::IsDigit(digits.back())) return;
+    const bool teen = digits.size() > 1 && digits[digits.size() - 2] == '1';
+    const char last = teen ? '0' : digits.back();
+    const char* suffix = last == '1' ? "st" : last == '2' ? "nd" : last == '3' ? "rd" : "th";
+    out_ += small ? std::string(suffix) : ascii::Upper(suffix);
   }
 
   const NumberFormat& f_;
@@ -326,8 +167,8 @@ class NumberWriter {
 };
 
 // 1.23e+04, with `fraction` digits after the point.
-std::string Scientific(const Numeric& value, int fraction) {
-  if (!value.is_finite()) return " #." + std::string(fraction + 4, '#');
+std::string Scientific(const Numeric& value, int whole, int fraction) {
+  if (!value.is_finite()) return " " + std::string(whole, '#') + "." + std::string(fraction + 4, '#');
   // The digits without leading zeros, and the power of ten of the first.
   const auto split = [](const Numeric& v, std::string* digits) {
     *digits = v.Abs().ToString();
@@ -353,7 +194,6 @@ SqlResult<std::string> Roman(const Numeric& value, bool small, bool fill) {
   static constexpr std::pair<int, std::string_view> kParts[] = {
       {1000, "M"}, {900, "CM"}, {500, "D"}, {400, "CD"}, {100, "C"}, {90, "XC"}, {50, "L"},
       {40, "XL"},  {10, "X"},   {9, "IX"},  {5, "V"},    {4, "IV"},  {1, "I"}};
-  if (!value.is_finite()) return FeatureNotSupported("an infinite number or NaN in \"RN\"");
   const Numeric whole = value.Round(0);
   if (Numeric::Compare(whole, Numeric::FromInt(1)) < 0 ||
       Numeric::Compare(whole, Numeric::FromInt(3999)) > 0) {
@@ -372,7 +212,7 @@ SqlResult<std::string> Roman(const Numeric& value, bool small, bool fill) {
 }
 
 SqlResult<std::string> Write(const NumberFormat& f, const Numeric& value, int precise, bool minus) {
-  if (f.Has({Mark::kExponent})) return Scientific(value, f.fraction);
+  if (f.Has({Mark::kExponent})) return Scientific(value, f.whole, f.fraction);
   if (f.Has({Mark::kRoman})) {
     std::string out;
     for (const Token& token : f.tokens) {
@@ -396,14 +236,12 @@ std::string Print(const char* format, int precision, double v) {
   return out;
 }
 
-}  // namespace
-
-SqlResult<std::string> FormatNumber(const Numeric& value, std::string_view format) {
+SqlResult<std::string> FormatExact(const Numeric& value, std::string_view format) {
   SQL_ASSIGN_OR_RETURN(NumberFormat f, ParseFormat(format));
   return Write(f, value, f.fraction, false);
 }
 
-SqlResult<std::string> FormatNumber(double value, int digits, std::string_view format) {
+SqlResult<std::string> FormatFloat(double value, int digits, std::string_view format) {
   SQL_ASSIGN_OR_RETURN(NumberFormat f, ParseFormat(format));
   if (f.Has({Mark::kExponent}) && std::isfinite(value)) {
     return (std::signbit(value) ? "-" : " ") + Print("%.*e", f.fraction, std::fabs(value));
@@ -420,6 +258,36 @@ SqlResult<std::string> FormatNumber(double value, int digits, std::string_view f
   }
   SQL_ASSIGN_OR_RETURN(Numeric number, Numeric::Parse(text));
   return Write(f, number, precise, text[0] == '-');
+}
+
+}  // namespace
+}  // namespace borealis::sql::number_format
+
+namespace borealis::sql {
+
+SqlResult<std::string> FormatNumber(const Numeric& value, std::string_view format) {
+  return number_format::FormatExact(value, format);
+}
+
+SqlResult<std::string> FormatNumber(double value, int digits, std::string_view format) {
+  return number_format::FormatFloat(value, digits, format);
+}
+
+void RegisterNumberFormatting(RegistryBuilder* builder) {
+  using namespace oid;
+  for (const TypeOid type : {kInt4, kInt8, kNumeric, kFloat4, kFloat8}) {
+    builder->Stable("to_char", {type, kText}, kText, SQL_BODY {
+      const std::string_view format = a[1].string_value();
+      const DatumKind kind = a[0].kind();
+      SQL_ASSIGN_OR_RETURN(
+          const std::string text,
+          kind == DatumKind::kDouble
+              ? number_format::FormatFloat(a[0].double_value(), call.function.args[0] == kFloat4 ? 6 : 15, format)
+              : number_format::FormatExact(kind == DatumKind::kInt ? Numeric::FromInt(a[0].int_value()) : a[0].numeric_value(), format));
+      *out = Datum::String(text);
+      return {};
+    });
+  }
 }
 
 }  // namespace borealis::sql
