@@ -79,6 +79,9 @@ struct ResolvedAggregate {
   const Aggregate* aggregate = nullptr;
   std::vector<TypeOid> arg_types;  // what each argument, direct ones first, must be coerced to
   TypeOid result = 0;
+  // The same, with the definitions of user-defined types and records.
+  std::vector<Type> parameter_types = {};
+  Type result_type = {};
 };
 
 // True for ordered-set aggregates too, and so for rank, which is also a window function.
@@ -86,10 +89,12 @@ bool IsAggregate(std::string_view name);
 // Resolves a call without WITHIN GROUP; `star` is count(*). 42883, 42725, 42809.
 SqlResult<ResolvedAggregate> ResolveAggregate(std::string_view name, bool star,
                                               std::span<const TypeOid> args);
+SqlResult<ResolvedAggregate> ResolveAggregate(std::string_view name, bool star,
+                                              std::span<const Type> args);
 // Resolves name(direct) WITHIN GROUP (ORDER BY ordered). 42883, 42725, 42809, 42804.
 SqlResult<ResolvedAggregate> ResolveOrderedAggregate(std::string_view name,
-                                                     std::span<const TypeOid> direct,
-                                                     std::span<const TypeOid> ordered);
+                                                     std::span<const Type> direct,
+                                                     std::span<const Type> ordered);
 std::span<const Aggregate> AllAggregates();
 
 // One key of WITHIN GROUP (ORDER BY ...).

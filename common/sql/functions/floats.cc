@@ -94,12 +94,24 @@ SqlStatus FloatWidthBucket(CallInfo& call, const Datum* a, size_t n, Datum* out)
   return CheckBucketNumber(bucket);
 }
 
-double FloatNegated(double x) { return -x; }
-double FloatItself(double x) { return x; }
-double FloatSign(double x) { return x > 0 ? 1 : x < 0 ? -1 : 0; }
-double ToDegrees(double x) { return x / kRadiansPerDegree; }
-double ToRadians(double x) { return x * kRadiansPerDegree; }
-double Cotangent(double x) { return 1 / std::tan(x); }
+double FloatNegated(double x) {
+  return -x;
+}
+double FloatItself(double x) {
+  return x;
+}
+double FloatSign(double x) {
+  return x > 0 ? 1 : x < 0 ? -1 : 0;
+}
+double ToDegrees(double x) {
+  return x / kRadiansPerDegree;
+}
+double ToRadians(double x) {
+  return x * kRadiansPerDegree;
+}
+double Cotangent(double x) {
+  return 1 / std::tan(x);
+}
 
 // The functions in degrees are exact at multiples of 30 or 45: each scales the library's result by
 // its result at such an angle.
@@ -130,8 +142,12 @@ SineAndCosine OfDegrees(double degrees) {
           cosine_sign * (x <= 60 ? CosineTo60(x) : SineTo30(90 - x))};
 }
 
-double SineOfDegrees(double x) { return OfDegrees(x).sine; }
-double CosineOfDegrees(double x) { return OfDegrees(x).cosine; }
+double SineOfDegrees(double x) {
+  return OfDegrees(x).sine;
+}
+double CosineOfDegrees(double x) {
+  return OfDegrees(x).cosine;
+}
 // Adding zero turns -0 into 0.
 double TangentOfDegrees(double x) {
   const SineAndCosine at = OfDegrees(x), unit = OfDegrees(45);
@@ -220,32 +236,39 @@ void RegisterFloatArithmetic(RegistryBuilder* b) {
   b->Add("power", {kFloat8, kFloat8}, kFloat8, FloatPower);
   b->Add("pow", {kFloat8, kFloat8}, kFloat8, FloatPower);
   b->Add("width_bucket", {kFloat8, kFloat8, kFloat8, kInt4}, kInt4, FloatWidthBucket);
-  b->Add("atan2", {kFloat8, kFloat8}, kFloat8, SQL_BODY {
-    *out = Datum::Double(std::atan2(a[0].double_value(), a[1].double_value()));
-    return {};
-  });
-  b->Add("atan2d", {kFloat8, kFloat8}, kFloat8, SQL_BODY {
-    *out = Datum::Double(std::atan2(a[0].double_value(), a[1].double_value()) / std::atan(1.0) * 45);
-    return {};
-  });
-  b->Add("pi", {}, kFloat8, SQL_BODY {
-    *out = Datum::Double(std::numbers::pi);
-    return {};
-  });
-  b->Volatile("random", {}, kFloat8, SQL_BODY {
-    SQL_SESSION_OR_RETURN(session);
-    *out = Datum::Double(static_cast<double>(session->RandomBits() >> 11) * 0x1.0p-53);
-    return {};
-  });
-  b->Volatile("setseed", {kFloat8}, kVoid, SQL_BODY {
-    SQL_SESSION_OR_RETURN(session);
-    if (std::isnan(a[0].double_value()) || std::fabs(a[0].double_value()) > 1) {
-      return {"22023", "setseed parameter " + ToText(Type{kFloat8}, a[0]) + " is out of allowed range [-1,1]"};
-    }
-    session->SetSeed(a[0].double_value());
-    *out = Datum::String("");
-    return {};
-  });
+  b->Add(
+      "atan2", {kFloat8, kFloat8}, kFloat8, SQL_BODY {
+        *out = Datum::Double(std::atan2(a[0].double_value(), a[1].double_value()));
+        return {};
+      });
+  b->Add(
+      "atan2d", {kFloat8, kFloat8}, kFloat8, SQL_BODY {
+        *out = Datum::Double(std::atan2(a[0].double_value(), a[1].double_value()) / std::atan(1.0) *
+                             45);
+        return {};
+      });
+  b->Add(
+      "pi", {}, kFloat8, SQL_BODY {
+        *out = Datum::Double(std::numbers::pi);
+        return {};
+      });
+  b->Volatile(
+      "random", {}, kFloat8, SQL_BODY {
+        SQL_SESSION_OR_RETURN(session);
+        *out = Datum::Double(static_cast<double>(session->RandomBits() >> 11) * 0x1.0p-53);
+        return {};
+      });
+  b->Volatile(
+      "setseed", {kFloat8}, kVoid, SQL_BODY {
+        SQL_SESSION_OR_RETURN(session);
+        if (std::isnan(a[0].double_value()) || std::fabs(a[0].double_value()) > 1) {
+          return {"22023", "setseed parameter " + ToText(Type{kFloat8}, a[0]) +
+                               " is out of allowed range [-1,1]"};
+        }
+        session->SetSeed(a[0].double_value());
+        *out = Datum::String("");
+        return {};
+      });
 }
 
 }  // namespace borealis::sql

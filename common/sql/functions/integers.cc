@@ -60,8 +60,10 @@ void AddIntegerArithmetic(TypeOid left, TypeOid right, RegistryBuilder* b) {
   const auto fast = [&](FastOp int4, FastOp int8) {
     return result == oid::kInt4 ? int4 : result == oid::kInt8 ? int8 : kFastNone;
   };
-  b->Op("+", b->Intern(stem + "pl"), {left, right}, result, IntegerBinary<'+'>, fast(kFastInt4Add, kFastInt8Add));
-  b->Op("-", b->Intern(stem + "mi"), {left, right}, result, IntegerBinary<'-'>, fast(kFastInt4Sub, kFastInt8Sub));
+  b->Op("+", b->Intern(stem + "pl"), {left, right}, result, IntegerBinary<'+'>,
+        fast(kFastInt4Add, kFastInt8Add));
+  b->Op("-", b->Intern(stem + "mi"), {left, right}, result, IntegerBinary<'-'>,
+        fast(kFastInt4Sub, kFastInt8Sub));
   b->Op("*", b->Intern(stem + "mul"), {left, right}, result, IntegerBinary<'*'>);
   b->Op("/", b->Intern(stem + "div"), {left, right}, result, IntegerBinary<'/'>);
 }
@@ -77,19 +79,24 @@ void AddIntegerFunctions(TypeOid t, RegistryBuilder* b) {
   b->Op("#", name("xor"), {t, t}, t, IntegerBinary<'#'>);
   b->Op("<<", name("shl"), {t, oid::kInt4}, t, IntegerShift<true>);
   b->Op(">>", name("shr"), {t, oid::kInt4}, t, IntegerShift<false>);
-  b->Op("-", name("um"), {t}, t, SQL_BODY { return PutInteger(call, -WideInt{a[0].int_value()}, out); });
-  b->Op("+", name("up"), {t}, t, SQL_BODY { return PutInteger(call, a[0].int_value(), out); });
-  b->Op("~", name("not"), {t}, t, SQL_BODY { return PutInteger(call, ~a[0].int_value(), out); });
+  b->Op(
+      "-", name("um"), {t}, t,
+      SQL_BODY { return PutInteger(call, -WideInt{a[0].int_value()}, out); });
+  b->Op(
+      "+", name("up"), {t}, t, SQL_BODY { return PutInteger(call, a[0].int_value(), out); });
+  b->Op(
+      "~", name("not"), {t}, t, SQL_BODY { return PutInteger(call, ~a[0].int_value(), out); });
   b->Op("@", name("abs"), {t}, t, IntegerAbs);
   b->Add("abs", {t}, t, IntegerAbs);
   if (t == oid::kInt2) return;
-  b->Add("gcd", {t, t}, t, SQL_BODY {
-    return PutInteger(call, std::gcd(MagnitudeOf(a[0]), MagnitudeOf(a[1])), out);
-  });
-  b->Add("lcm", {t, t}, t, SQL_BODY {
-    const uint64_t x = MagnitudeOf(a[0]), y = MagnitudeOf(a[1]);
-    return PutInteger(call, x == 0 ? 0 : WideInt{x / std::gcd(x, y)} * y, out);
-  });
+  b->Add(
+      "gcd", {t, t}, t,
+      SQL_BODY { return PutInteger(call, std::gcd(MagnitudeOf(a[0]), MagnitudeOf(a[1])), out); });
+  b->Add(
+      "lcm", {t, t}, t, SQL_BODY {
+        const uint64_t x = MagnitudeOf(a[0]), y = MagnitudeOf(a[1]);
+        return PutInteger(call, x == 0 ? 0 : WideInt{x / std::gcd(x, y)} * y, out);
+      });
 }
 
 }  // namespace

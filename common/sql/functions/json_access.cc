@@ -17,7 +17,8 @@ SqlResult<Datum> JsonPartAs(TypeOid type, const std::optional<JsonValue>& part) 
 }
 
 SqlStatus JsonField(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  SQL_ASSIGN_OR_RETURN(const auto part, JsonArgument(call.function, a[0]).Find(a[1].string_value()));
+  SQL_ASSIGN_OR_RETURN(const auto part,
+                       JsonArgument(call.function, a[0]).Find(a[1].string_value()));
   SQL_ASSIGN_OR_RETURN(*out, JsonPartAs(call.function.result, part));
   return {};
 }
@@ -26,7 +27,8 @@ SqlStatus JsonElement(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   const JsonValue value = JsonArgument(call.function, a[0]);
   const int64_t index = a[1].int_value();
   // As in PostgreSQL, a jsonb scalar is its own only element.
-  const bool itself = value.binary() && value.kind() < JsonKind::kArray && (index == 0 || index == -1);
+  const bool itself =
+      value.binary() && value.kind() < JsonKind::kArray && (index == 0 || index == -1);
   SQL_ASSIGN_OR_RETURN(*out, JsonPartAs(call.function.result, itself ? value : value.At(index)));
   return {};
 }
@@ -118,8 +120,8 @@ SqlStatus JsonbHasKeys(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 
 template <size_t kContainer>
 SqlStatus JsonbContainment(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(JsonbContains(Jsonb(a[kContainer].string_value()),
-                                   Jsonb(a[1 - kContainer].string_value())));
+  *out = Datum::Bool(
+      JsonbContains(Jsonb(a[kContainer].string_value()), Jsonb(a[1 - kContainer].string_value())));
   return {};
 }
 
@@ -148,17 +150,19 @@ void RegisterJsonAccess(RegistryBuilder* b) {
     const auto name = [&](const char* stem) { return b->Intern(FormatType(json) + stem); };
     b->Add(name("_array_length"), {json}, kInt4, JsonArrayLength);
     b->Set(name("_object_keys"), {json}, kText, JsonObjectKeys);
-    b->Add(name("_typeof"), {json}, kText, SQL_BODY {
-      *out = Datum::String(JsonKindName(JsonArgument(call.function, a[0]).kind()));
-      return {};
-    });
+    b->Add(
+        name("_typeof"), {json}, kText, SQL_BODY {
+          *out = Datum::String(JsonKindName(JsonArgument(call.function, a[0]).kind()));
+          return {};
+        });
   }
   b->Op("@>", "jsonb_contains", {kJsonb, kJsonb}, kBool, JsonbContainment<0>);
   b->Op("<@", "jsonb_contained", {kJsonb, kJsonb}, kBool, JsonbContainment<1>);
-  b->Op("?", "jsonb_exists", {kJsonb, kText}, kBool, SQL_BODY {
-    *out = Datum::Bool(JsonbHasKey(Jsonb(a[0].string_value()), a[1].string_value()));
-    return {};
-  });
+  b->Op(
+      "?", "jsonb_exists", {kJsonb, kText}, kBool, SQL_BODY {
+        *out = Datum::Bool(JsonbHasKey(Jsonb(a[0].string_value()), a[1].string_value()));
+        return {};
+      });
   b->Op("?|", "jsonb_exists_any", {kJsonb, kTextArray}, kBool, JsonbHasKeys<false>);
   b->Op("?&", "jsonb_exists_all", {kJsonb, kTextArray}, kBool, JsonbHasKeys<true>);
 }

@@ -105,10 +105,12 @@ void AddJsonbSetters(RegistryBuilder* b) {
   lax.arg_names = {"jsonb_in", "path", "replacement", "create_if_missing", "null_value_treatment"};
   lax.default_values = {"true", "use_json_null"};
   lax.strict = false;
-  Function& insert = b->Add("jsonb_insert", {kJsonb, kTextArray, kJsonb, kBool}, kJsonb, SQL_BODY {
-    const JsonbEdit edit = a[3].bool_value() ? JsonbEdit::kInsertAfter : JsonbEdit::kInsertBefore;
-    return EditAtPath(a, edit, JsonbOf(a[2]), out);
-  });
+  Function& insert = b->Add(
+      "jsonb_insert", {kJsonb, kTextArray, kJsonb, kBool}, kJsonb, SQL_BODY {
+        const JsonbEdit edit =
+            a[3].bool_value() ? JsonbEdit::kInsertAfter : JsonbEdit::kInsertBefore;
+        return EditAtPath(a, edit, JsonbOf(a[2]), out);
+      });
   insert.arg_names = {"jsonb_in", "path", "replacement", "insert_after"};
   insert.default_values = {"false"};
 }
@@ -118,31 +120,37 @@ void AddJsonbSetters(RegistryBuilder* b) {
 void RegisterJsonChanges(RegistryBuilder* b) {
   using namespace oid;
   AddJsonbSetters(b);
-  b->Op("||", "jsonb_concat", {kJsonb, kJsonb}, kJsonb,
-        SQL_BODY { return PutJsonb(ConcatJsonb(JsonbOf(a[0]), JsonbOf(a[1])), out); });
+  b->Op(
+      "||", "jsonb_concat", {kJsonb, kJsonb}, kJsonb,
+      SQL_BODY { return PutJsonb(ConcatJsonb(JsonbOf(a[0]), JsonbOf(a[1])), out); });
   b->Op("-", "jsonb_delete", {kJsonb, kText}, kJsonb, JsonbDeleteKeyList);
   b->Op("-", "jsonb_delete", {kJsonb, kInt4}, kJsonb, JsonbDeleteIndex);
-  b->Op("-", "jsonb_delete", {kJsonb, kTextArray}, kJsonb, SQL_BODY {
-    SQL_ASSIGN_OR_RETURN(const JsonSteps keys, FlatSteps(a[1]));
-    return PutJsonb(DeleteJsonbKeys(JsonbOf(a[0]), keys), out);
-  });
+  b->Op(
+      "-", "jsonb_delete", {kJsonb, kTextArray}, kJsonb, SQL_BODY {
+        SQL_ASSIGN_OR_RETURN(const JsonSteps keys, FlatSteps(a[1]));
+        return PutJsonb(DeleteJsonbKeys(JsonbOf(a[0]), keys), out);
+      });
   b->Add("jsonb_delete", {kJsonb, kText, kText}, kJsonb, JsonbDeleteKeyList).variadic = true;
-  b->Op("#-", "jsonb_delete_path", {kJsonb, kTextArray}, kJsonb,
-        SQL_BODY { return EditAtPath(a, JsonbEdit::kDelete, Jsonb(), out); });
-  b->Add("jsonb_strip_nulls", {kJsonb}, kJsonb,
-         SQL_BODY { return PutJsonb(StripJsonbNulls(JsonbOf(a[0])), out); });
-  b->Add("json_strip_nulls", {kJson}, kJson, SQL_BODY {
-    std::string text;
-    SQL_RETURN_IF_ERROR(AppendWithoutNulls(JsonText(a[0].string_value()), &text));
-    *out = Datum::String(text);
-    return {};
-  });
-  b->Add("jsonb_pretty", {kJsonb}, kText, SQL_BODY {
-    std::string text;
-    JsonbOf(a[0]).AppendText(&text, true);
-    *out = Datum::String(text);
-    return {};
-  });
+  b->Op(
+      "#-", "jsonb_delete_path", {kJsonb, kTextArray}, kJsonb,
+      SQL_BODY { return EditAtPath(a, JsonbEdit::kDelete, Jsonb(), out); });
+  b->Add(
+      "jsonb_strip_nulls", {kJsonb}, kJsonb,
+      SQL_BODY { return PutJsonb(StripJsonbNulls(JsonbOf(a[0])), out); });
+  b->Add(
+      "json_strip_nulls", {kJson}, kJson, SQL_BODY {
+        std::string text;
+        SQL_RETURN_IF_ERROR(AppendWithoutNulls(JsonText(a[0].string_value()), &text));
+        *out = Datum::String(text);
+        return {};
+      });
+  b->Add(
+      "jsonb_pretty", {kJsonb}, kText, SQL_BODY {
+        std::string text;
+        JsonbOf(a[0]).AppendText(&text, true);
+        *out = Datum::String(text);
+        return {};
+      });
 }
 
 }  // namespace borealis::sql

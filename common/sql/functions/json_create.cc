@@ -84,7 +84,8 @@ SqlStatus JsonBuildObject(CallInfo& call, const Datum* a, size_t n, Datum* out) 
 }
 
 SqlStatus CheckObjectArrays(const ArrayValue& keys, const ArrayValue* values) {
-  if (keys.rank() > (values != nullptr ? 1U : 2U) || (values != nullptr && values->rank() != keys.rank())) {
+  if (keys.rank() > (values != nullptr ? 1U : 2U) ||
+      (values != nullptr && values->rank() != keys.rank())) {
     return {"2202E", "wrong number of array subscripts"};
   }
   if (values != nullptr) {
@@ -131,11 +132,13 @@ void RegisterJsonCreation(RegistryBuilder* b) {
   b->Stable("array_to_json", {kAnyArray, kBool}, kJson, ValueToJson);
   b->Stable("row_to_json", {kRecord}, kJson, ValueToJson);
   b->Stable("row_to_json", {kRecord, kBool}, kJson, ValueToJson);
-  b->Stable("to_jsonb", {kAnyElement}, kJsonb, SQL_BODY {
-    SQL_ASSIGN_OR_RETURN(const Bytes bytes, ToJsonb(call.args[0]->type, a[0], IoOf(call.context)));
-    *out = Datum::String(bytes);
-    return {};
-  });
+  b->Stable(
+      "to_jsonb", {kAnyElement}, kJsonb, SQL_BODY {
+        SQL_ASSIGN_OR_RETURN(const Bytes bytes,
+                             ToJsonb(call.args[0]->type, a[0], IoOf(call.context)));
+        *out = Datum::String(bytes);
+        return {};
+      });
   for (const TypeOid json : {kJson, kJsonb}) {
     const auto add_builder = [&](const char* stem, FunctionBody body) {
       const std::string_view name = b->Intern(FormatType(json) + stem);

@@ -29,7 +29,8 @@ SqlResult<JsonPathResult> RunJsonPath(EvalContext& context, const Function& func
     options.variables = Jsonb(a[2].string_value());
     if (!options.variables.is_object()) {
       return SqlStatus("22023", "\"vars\" argument is not an object")
-          .WithDetail("Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.");
+          .WithDetail(
+              "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.");
     }
   }
   SessionContext* session = context.session;
@@ -45,7 +46,8 @@ SqlResult<JsonPathResult> RunJsonPath(EvalContext& context, const Function& func
 }
 
 SqlStatus JsonPathExists(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  SQL_ASSIGN_OR_RETURN(const JsonPathResult result, RunJsonPath(call.context, call.function, a, true));
+  SQL_ASSIGN_OR_RETURN(const JsonPathResult result,
+                       RunJsonPath(call.context, call.function, a, true));
   if (!result.failed) *out = Datum::Bool(!result.items.empty());
   return {};
 }
@@ -90,7 +92,8 @@ void RegisterJsonpathType(TypeBuilder* builder) {
   TypeInfo& info = builder->Add(oid::kJsonpath, oid::kJsonpathArray, "jsonpath");
   info.input = JsonpathInput;
   info.output = JsonpathOutput;
-  info.receive = [](const Type& type, std::string_view bytes, const IoContext& io) -> SqlResult<Datum> {
+  info.receive = [](const Type& type, std::string_view bytes,
+                    const IoContext& io) -> SqlResult<Datum> {
     if (!bytes.starts_with(kJsonpathWireVersion) || !IsValidText(bytes)) {
       return SqlStatus("22P03", "incorrect binary data format for type jsonpath");
     }

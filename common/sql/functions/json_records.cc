@@ -23,7 +23,8 @@ class ArrayPopulator {
       dimensions_.push_back({-1, 1});
     }
     if (dimensions_.size() > kArrayDimensionsMax) {
-      return SqlStatus("54000", "number of array dimensions (" + std::to_string(dimensions_.size()) +
+      return SqlStatus("54000", "number of array dimensions (" +
+                                    std::to_string(dimensions_.size()) +
                                     ") exceeds the maximum allowed (6)");
     }
     SQL_RETURN_IF_ERROR(Collect(json, 0, ""));
@@ -61,7 +62,8 @@ class ArrayPopulator {
   std::vector<Datum> values_;
 };
 
-// `type` is a row type with known fields. Those that `json` lacks come from `old`, unless it is null.
+// `type` is a row type with known fields. Those that `json` lacks come from `old`, unless it is
+// null.
 SqlResult<Datum> PopulateRecord(const Type& type, const JsonValue& json, const Datum& old,
                                 const IoContext& io) {
   if (json.kind() != JsonKind::kObject) {
@@ -80,7 +82,8 @@ SqlResult<Datum> PopulateRecord(const Type& type, const JsonValue& json, const D
     const auto found = by_key.find(fields[i].name);
     if (found == by_key.end() && !old.is_null()) continue;
     const JsonValue member = found == by_key.end() ? JsonValue() : *found->second;
-    SQL_ASSIGN_OR_RETURN(values[i], PopulateField(fields[i].type, fields[i].name, member, values[i], io));
+    SQL_ASSIGN_OR_RETURN(values[i],
+                         PopulateField(fields[i].type, fields[i].name, member, values[i], io));
   }
   return Datum::Record(BaseType(type).definition, std::move(values));
 }
@@ -107,7 +110,8 @@ SqlResult<Datum> PopulateField(const Type& type, std::string_view key, const Jso
 }
 
 SqlStatus UnknownRowType(const Function& function) {
-  return SqlStatus("0A000", "could not determine row type for result of " + std::string(function.name))
+  return SqlStatus("0A000",
+                   "could not determine row type for result of " + std::string(function.name))
       .WithHint(
           "Provide a non-null record argument, or call the function in the FROM clause using a "
           "column definition list.");
@@ -121,14 +125,15 @@ SqlStatus CheckBaseRecord(const Type& base_type, const Datum& base, const Type& 
   SqlStatus mismatch("42804", "function return row and query-specified return row do not match");
   if (given.size() != wanted.size()) {
     return std::move(mismatch).WithDetail("Returned row contains " + std::to_string(given.size()) +
-                               (given.size() == 1 ? " attribute" : " attributes") +
-                               ", but query expects " + std::to_string(wanted.size()) + ".");
+                                          (given.size() == 1 ? " attribute" : " attributes") +
+                                          ", but query expects " + std::to_string(wanted.size()) +
+                                          ".");
   }
   for (size_t i = 0; i < given.size(); ++i) {
     if (given[i].type.oid == wanted[i].type.oid) continue;
-    return std::move(mismatch).WithDetail("Returned type " + TypeName(given[i].type) + " at ordinal position " +
-                               std::to_string(i + 1) + ", but query expects " +
-                               TypeName(wanted[i].type) + ".");
+    return std::move(mismatch).WithDetail("Returned type " + TypeName(given[i].type) +
+                                          " at ordinal position " + std::to_string(i + 1) +
+                                          ", but query expects " + TypeName(wanted[i].type) + ".");
   }
   return {};
 }
@@ -152,7 +157,8 @@ SqlStatus JsonToRecord(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   *out = base;
   if (a[json].is_null()) return {};
   const IoContext io = IoOf(call.context);
-  SQL_ASSIGN_OR_RETURN(*out, PopulateRecord(type, JsonValue::Of(call.function.args[json], a[json]), base, io));
+  SQL_ASSIGN_OR_RETURN(
+      *out, PopulateRecord(type, JsonValue::Of(call.function.args[json], a[json]), base, io));
   return CheckDomain(type, *out, io);
 }
 
@@ -162,7 +168,8 @@ SqlResult<TableFunctionRowsPtr> JsonToRecordset(TableCall& call) {
   if (json == 1) SQL_RETURN_IF_ERROR(CheckRowArgument(call.function, call.arg_types[0]));
   if (call.columns.empty()) return UnknownRowType(call.function);
   std::vector<RecordField> fields;
-  for (const TableFunctionColumn& column : call.columns) fields.push_back({column.name, column.type});
+  for (const TableFunctionColumn& column : call.columns)
+    fields.push_back({column.name, column.type});
   const Type type = MakeRecordType(std::move(fields));
   SQL_RETURN_IF_ERROR(CheckBaseRecord(call.arg_types[0], base, type));
   std::vector<Row> rows;
@@ -194,7 +201,8 @@ void RegisterJsonRecords(RegistryBuilder* b) {
   for (const TypeOid json : {kJson, kJsonb}) {
     const auto name = [&](const char* stem) { return b->Intern(FormatType(json) + stem); };
     b->Stable(name("_to_record"), {json}, kRecord, JsonToRecord);
-    b->Stable(name("_populate_record"), {kAnyElement, json}, kAnyElement, JsonToRecord).strict = false;
+    b->Stable(name("_populate_record"), {kAnyElement, json}, kAnyElement, JsonToRecord).strict =
+        false;
     for (Function* set : {&b->Set(name("_to_recordset"), {json}, kRecord, JsonToRecordset),
                           &b->Set(name("_populate_recordset"), {kAnyElement, json}, kAnyElement,
                                   JsonToRecordset)}) {

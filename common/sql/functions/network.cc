@@ -32,8 +32,10 @@ bool SharePrefix(const NetworkAddress& a, const NetworkAddress& b, int length) {
 
 template <size_t kOuter, bool kOrEqual>
 SqlStatus NetworkContains(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  const NetworkAddress outer = NetworkAddress::Of(a[kOuter]), inner = NetworkAddress::Of(a[1 - kOuter]);
-  *out = Datum::Bool(outer.prefix < inner.prefix + int{kOrEqual} && SharePrefix(outer, inner, outer.prefix));
+  const NetworkAddress outer = NetworkAddress::Of(a[kOuter]),
+                       inner = NetworkAddress::Of(a[1 - kOuter]);
+  *out = Datum::Bool(outer.prefix < inner.prefix + int{kOrEqual} &&
+                     SharePrefix(outer, inner, outer.prefix));
   return {};
 }
 
@@ -42,17 +44,20 @@ SqlStatus NetworkBitwise(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   NetworkAddress x = NetworkAddress::Of(a[0]);
   const NetworkAddress y = NetworkAddress::Of(a[1]);
   if (x.version() != y.version()) {
-    return {"22023", std::string("cannot ") + (kOp == '&' ? "AND" : "OR") + " inet values of different sizes"};
+    return {"22023", std::string("cannot ") + (kOp == '&' ? "AND" : "OR") +
+                         " inet values of different sizes"};
   }
   x.prefix = std::max(x.prefix, y.prefix);
-  *out = WithNumber(x, kOp == '&' ? NumberOf(x) & NumberOf(y) : NumberOf(x) | NumberOf(y)).ToDatum();
+  *out =
+      WithNumber(x, kOp == '&' ? NumberOf(x) & NumberOf(y) : NumberOf(x) | NumberOf(y)).ToDatum();
   return {};
 }
 
 SqlStatus AddToAddress(const Datum& datum, __int128 offset, Datum* out) {
   const NetworkAddress value = NetworkAddress::Of(datum);
   AddressNumber sum = 0;
-  if (__builtin_add_overflow(NumberOf(value), static_cast<AddressNumber>(offset), &sum) != (offset < 0) ||
+  if (__builtin_add_overflow(NumberOf(value), static_cast<AddressNumber>(offset), &sum) !=
+          (offset < 0) ||
       (value.version() == 4 && sum > UINT32_MAX)) {
     return {"22003", "result is out of range"};
   }
@@ -62,7 +67,8 @@ SqlStatus AddToAddress(const Datum& datum, __int128 offset, Datum* out) {
 
 SqlStatus AddressDistance(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   const NetworkAddress x = NetworkAddress::Of(a[0]), y = NetworkAddress::Of(a[1]);
-  if (x.version() != y.version()) return {"22023", "cannot subtract inet values of different sizes"};
+  if (x.version() != y.version())
+    return {"22023", "cannot subtract inet values of different sizes"};
   const auto distance = static_cast<__int128>(NumberOf(x) - NumberOf(y));
   if (distance != static_cast<int64_t>(distance)) return {"22003", "result is out of range"};
   *out = Datum::Int(static_cast<int64_t>(distance));
@@ -72,7 +78,8 @@ SqlStatus AddressDistance(CallInfo& call, const Datum* a, size_t n, Datum* out) 
 SqlStatus SetMaskLength(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   NetworkAddress value = NetworkAddress::Of(a[0]);
   const int64_t length = a[1].int_value() == -1 ? value.bits() : a[1].int_value();
-  if (length < 0 || length > value.bits()) return {"22023", "invalid mask length: " + std::to_string(length)};
+  if (length < 0 || length > value.bits())
+    return {"22023", "invalid mask length: " + std::to_string(length)};
   value.prefix = static_cast<int>(length);
   *out = (call.function.result == oid::kCidr ? value.Network() : value).ToDatum();
   return {};
@@ -81,7 +88,8 @@ SqlStatus SetMaskLength(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 SqlStatus MergeNetworks(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   NetworkAddress x = NetworkAddress::Of(a[0]);
   const NetworkAddress y = NetworkAddress::Of(a[1]);
-  if (x.version() != y.version()) return {"22023", "cannot merge addresses from different families"};
+  if (x.version() != y.version())
+    return {"22023", "cannot merge addresses from different families"};
   x.prefix = std::min(x.prefix, y.prefix);
   while (!SharePrefix(x, y, x.prefix)) --x.prefix;
   *out = x.Network().ToDatum();
@@ -92,7 +100,9 @@ SqlStatus MergeNetworks(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 std::string AbbreviatedIpv6(const NetworkAddress& value) {
   if (value.prefix == 0 || value.prefix > 112) return value.HostText();
   const size_t count = std::max<size_t>(2, static_cast<size_t>(value.prefix + 15) / 16);
-  const auto group = [&](size_t i) { return static_cast<uint16_t>(NumberOf(value) >> (112 - 16 * i)); };
+  const auto group = [&](size_t i) {
+    return static_cast<uint16_t>(NumberOf(value) >> (112 - 16 * i));
+  };
   size_t run_start = count, run_length = 0;
   for (size_t i = 0, length = 0; i < count; ++i) {
     length = group(i) == 0 ? length + 1 : 0;
@@ -122,12 +132,24 @@ Datum AbbreviatedCidr(const NetworkAddress& value) {
 Datum AbbreviatedInet(const NetworkAddress& v) {
   return Datum::String(v.prefix == v.bits() ? v.HostText() : v.TextWithPrefix());
 }
-Datum AddressText(const NetworkAddress& v) { return Datum::String(v.TextWithPrefix()); }
-Datum AddressHost(const NetworkAddress& v) { return Datum::String(v.HostText()); }
-Datum AddressFamily(const NetworkAddress& v) { return Datum::Int(v.version()); }
-Datum AddressMaskLength(const NetworkAddress& v) { return Datum::Int(v.prefix); }
-Datum AddressNetwork(const NetworkAddress& v) { return v.Network().ToDatum(); }
-Datum AddressInverted(const NetworkAddress& v) { return WithNumber(v, ~NumberOf(v)).ToDatum(); }
+Datum AddressText(const NetworkAddress& v) {
+  return Datum::String(v.TextWithPrefix());
+}
+Datum AddressHost(const NetworkAddress& v) {
+  return Datum::String(v.HostText());
+}
+Datum AddressFamily(const NetworkAddress& v) {
+  return Datum::Int(v.version());
+}
+Datum AddressMaskLength(const NetworkAddress& v) {
+  return Datum::Int(v.prefix);
+}
+Datum AddressNetwork(const NetworkAddress& v) {
+  return v.Network().ToDatum();
+}
+Datum AddressInverted(const NetworkAddress& v) {
+  return WithNumber(v, ~NumberOf(v)).ToDatum();
+}
 Datum AddressBroadcast(const NetworkAddress& v) {
   return NetworkAddress{v.Masked(v.prefix, true), v.prefix}.ToDatum();
 }
@@ -151,20 +173,25 @@ void AddNetworkOperators(RegistryBuilder* b) {
   b->Op("<<=", "network_subeq", two, kBool, NetworkContains<1, true>);
   b->Op(">>", "network_sup", two, kBool, NetworkContains<0, false>);
   b->Op(">>=", "network_supeq", two, kBool, NetworkContains<0, true>);
-  b->Op("&&", "network_overlap", two, kBool, SQL_BODY {
-    const NetworkAddress x = NetworkAddress::Of(a[0]), y = NetworkAddress::Of(a[1]);
-    *out = Datum::Bool(SharePrefix(x, y, std::min(x.prefix, y.prefix)));
-    return {};
-  });
+  b->Op(
+      "&&", "network_overlap", two, kBool, SQL_BODY {
+        const NetworkAddress x = NetworkAddress::Of(a[0]), y = NetworkAddress::Of(a[1]);
+        *out = Datum::Bool(SharePrefix(x, y, std::min(x.prefix, y.prefix)));
+        return {};
+      });
   b->Op("~", "inetnot", {kInet}, kInet, OfAddress<AddressInverted>);
   b->Op("&", "inetand", two, kInet, NetworkBitwise<'&'>);
   b->Op("|", "inetor", two, kInet, NetworkBitwise<'|'>);
   b->Op("-", "inetmi", two, kInt8, AddressDistance);
-  b->Op("+", "inetpl", {kInet, kInt8}, kInet, SQL_BODY { return AddToAddress(a[0], a[1].int_value(), out); });
-  b->Op("+", "int8pl_inet", {kInt8, kInet}, kInet, SQL_BODY { return AddToAddress(a[1], a[0].int_value(), out); });
-  b->Op("-", "inetmi_int8", {kInet, kInt8}, kInet, SQL_BODY {
-    return AddToAddress(a[0], -static_cast<__int128>(a[1].int_value()), out);
-  });
+  b->Op(
+      "+", "inetpl", {kInet, kInt8}, kInet,
+      SQL_BODY { return AddToAddress(a[0], a[1].int_value(), out); });
+  b->Op(
+      "+", "int8pl_inet", {kInt8, kInet}, kInet,
+      SQL_BODY { return AddToAddress(a[1], a[0].int_value(), out); });
+  b->Op(
+      "-", "inetmi_int8", {kInet, kInt8}, kInet,
+      SQL_BODY { return AddToAddress(a[0], -static_cast<__int128>(a[1].int_value()), out); });
 }
 
 }  // namespace
@@ -184,10 +211,12 @@ void RegisterNetworkFunctions(RegistryBuilder* b) {
   b->Add("set_masklen", {kInet, kInt4}, kInet, SetMaskLength);
   b->Add("set_masklen", {kCidr, kInt4}, kCidr, SetMaskLength);
   b->Add("inet_merge", {kInet, kInet}, kCidr, MergeNetworks);
-  b->Add("inet_same_family", {kInet, kInet}, kBool, SQL_BODY {
-    *out = Datum::Bool(NetworkAddress::Of(a[0]).version() == NetworkAddress::Of(a[1]).version());
-    return {};
-  });
+  b->Add(
+      "inet_same_family", {kInet, kInet}, kBool, SQL_BODY {
+        *out =
+            Datum::Bool(NetworkAddress::Of(a[0]).version() == NetworkAddress::Of(a[1]).version());
+        return {};
+      });
   b->AddRelabel(kCidr, kInet, CastContext::kImplicit);
   b->AddCast(kInet, kCidr, CastContext::kAssignment, OfAddress<AddressNetwork>);
   for (const TypeOid string : {kText, kVarchar, kBpchar}) {

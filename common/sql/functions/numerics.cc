@@ -34,7 +34,8 @@ SqlStatus NumericBinaryFast(CallInfo& call, const Datum* a, size_t n, Datum* out
 
 template <auto kMethod>
 SqlStatus NumericToScale(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  const Numeric value = (a[0].numeric_value().*kMethod)(n > 1 ? static_cast<int>(a[1].int_value()) : 0);
+  const Numeric value =
+      (a[0].numeric_value().*kMethod)(n > 1 ? static_cast<int>(a[1].int_value()) : 0);
   if (value.digits() - value.scale() > Numeric::kIntegerDigitsMax) {
     return {"22003", "value overflows numeric format"};
   }
@@ -102,7 +103,8 @@ SqlStatus NumericWidthBucket(CallInfo& call, const Datum* a, size_t n, Datum* ou
   } else if (Numeric::Compare(x, to) * direction < 0) {
     SQL_ASSIGN_OR_RETURN(const Numeric distance, Numeric::Subtract(x, from));
     SQL_ASSIGN_OR_RETURN(const Numeric width, Numeric::Subtract(to, from));
-    SQL_ASSIGN_OR_RETURN(const Numeric scaled, Numeric::Multiply(distance, Numeric::FromInt(count)));
+    SQL_ASSIGN_OR_RETURN(const Numeric scaled,
+                         Numeric::Multiply(distance, Numeric::FromInt(count)));
     SQL_ASSIGN_OR_RETURN(const Numeric before, WholeQuotient(scaled, width));
     bucket = before.ToInt64().value() + 1;  // at most `count`
   }
@@ -119,7 +121,8 @@ SqlStatus NumericScale(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 
 SqlStatus NumericSign(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   const Numeric value = a[0].numeric_value();
-  return PutNumeric(value.is_nan() ? value : Numeric::FromInt(Numeric::Compare(value, Numeric())), out);
+  return PutNumeric(value.is_nan() ? value : Numeric::FromInt(Numeric::Compare(value, Numeric())),
+                    out);
 }
 
 constexpr std::pair<std::string_view, FunctionBody> kUnaryNumericFunctions[] = {
@@ -151,17 +154,20 @@ void RegisterNumericArithmetic(RegistryBuilder* b) {
   using namespace oid;
   const std::vector<TypeOid> one{kNumeric}, two{kNumeric, kNumeric};
   b->Op("+", "numeric_add", two, kNumeric, NumericBinaryFast<SmallNumeric::Add, Numeric::Add>);
-  b->Op("-", "numeric_sub", two, kNumeric, NumericBinaryFast<SmallNumeric::Subtract, Numeric::Subtract>);
-  b->Op("*", "numeric_mul", two, kNumeric, NumericBinaryFast<SmallNumeric::Multiply, Numeric::Multiply>);
+  b->Op("-", "numeric_sub", two, kNumeric,
+        NumericBinaryFast<SmallNumeric::Subtract, Numeric::Subtract>);
+  b->Op("*", "numeric_mul", two, kNumeric,
+        NumericBinaryFast<SmallNumeric::Multiply, Numeric::Multiply>);
   b->Op("/", "numeric_div", two, kNumeric, NumericBinary<Numeric::Divide>);
   b->Op("%", "numeric_mod", two, kNumeric, NumericBinary<Numeric::Modulo>);
   b->Op("^", "numeric_power", two, kNumeric, NumericBinary<Numeric::Power>);
   b->Op("-", "numeric_uminus", one, kNumeric, NumericMethod<&Numeric::Negate>);
   b->Op("@", "numeric_abs", one, kNumeric, NumericMethod<&Numeric::Abs>);
-  b->Op("+", "numeric_uplus", one, kNumeric, SQL_BODY {
-    *out = a[0];
-    return {};
-  });
+  b->Op(
+      "+", "numeric_uplus", one, kNumeric, SQL_BODY {
+        *out = a[0];
+        return {};
+      });
   for (const auto& [name, body] : kUnaryNumericFunctions) b->Add(name, one, kNumeric, body);
   for (const auto& [name, body] : kBinaryNumericFunctions) b->Add(name, two, kNumeric, body);
   b->Add("round", {kNumeric, kInt4}, kNumeric, NumericToScale<&Numeric::Round>);

@@ -51,7 +51,9 @@ void FuzzPath(ByteView text) {
   sql::JsonPathOptions options;
   options.variables = Jsonb(sample);
   int checks = 0;
-  options.check_cancel = [&] { return ++checks > 4 ? sql::SqlStatus("57014", "") : sql::SqlStatus(); };
+  options.check_cancel = [&] {
+    return ++checks > 4 ? sql::SqlStatus("57014", "") : sql::SqlStatus();
+  };
   const auto result = EvalJsonPath(*path, Jsonb(sample), options);
   BOREALIS_CHECK(!result.ok() || !result->failed);
 }

@@ -1,5 +1,5 @@
-// The session's time zone, as the JSON functions need it. Timestamps are in microseconds, offsets in
-// seconds east of UTC. Without a session the zone is UTC.
+// The session's time zone, as the JSON functions need it. Timestamps are in microseconds, offsets
+// in seconds east of UTC. Without a session the zone is UTC.
 #pragma once
 
 #include "common/sql/datetime/settings.h"

@@ -85,11 +85,11 @@ std::string_view PathOpName(PathOp op);
 SqlResult<bool> MatchPathRegex(const PathNode& node, std::string_view text);
 
 struct JsonPathOptions {
-  Jsonb variables;      // an object, or JSON null for none
-  bool silent = false;  // errors that depend on the data end the evaluation quietly
+  Jsonb variables;          // an object, or JSON null for none
+  bool silent = false;      // errors that depend on the data end the evaluation quietly
   bool first_only = false;  // in lax mode, stops at the first item
-  // Returns the session time zone's offset east of UTC, in seconds, at a local timestamp or (without
-  // one) now. Empty: comparisons that need the zone are refused.
+  // Returns the session time zone's offset east of UTC, in seconds, at a local timestamp or
+  // (without one) now. Empty: comparisons that need the zone are refused.
   std::function<int32_t(std::optional<int64_t>)> zone_offset;
   std::function<SqlStatus()> check_cancel;  // may be empty
 };

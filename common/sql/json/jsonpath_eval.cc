@@ -203,7 +203,8 @@ SqlStatus PathEvaluator::EvalOperand(const PathNode& node, bool unwrap, PathItem
   SQL_RETURN_IF_ERROR(Eval(node, &items));
   const PathRest rest{{}, found, false};
   for (const PathItem& item : items) {
-    SQL_RETURN_IF_ERROR(item.value.is_array() ? ContinueWithParts(item, rest) : Continue(item, rest));
+    SQL_RETURN_IF_ERROR(item.value.is_array() ? ContinueWithParts(item, rest)
+                                              : Continue(item, rest));
   }
   return {};
 }
@@ -213,10 +214,9 @@ SqlResult<PathItem> PathEvaluator::EvalArithmetic(const PathNode& node) {
   for (size_t i = 0; i < 2; ++i) SQL_RETURN_IF_ERROR(EvalOperand(node.args[i], true, &sides[i]));
   for (size_t i = 0; i < 2; ++i) {
     if (sides[i].size() == 1 && sides[i][0].Is(JsonKind::kNumber)) continue;
-    return SqlStatus("22038", std::string(i == 0 ? "left" : "right") +
-                                  " operand of jsonpath operator " +
-                                  std::string(PathOpName(node.op)) +
-                                  " is not a single numeric value");
+    return SqlStatus("22038",
+                     std::string(i == 0 ? "left" : "right") + " operand of jsonpath operator " +
+                         std::string(PathOpName(node.op)) + " is not a single numeric value");
   }
   const auto compute = node.op == PathOp::kAdd        ? Numeric::Add
                        : node.op == PathOp::kSubtract ? Numeric::Subtract
@@ -274,7 +274,8 @@ SqlStatus PathEvaluator::Continue(const PathItem& item, const PathRest& rest, bo
   return ApplyStep(step, item, rest.Next());
 }
 
-SqlStatus PathEvaluator::ContinueWithParts(const PathItem& item, const PathRest& rest, bool unwrap) {
+SqlStatus PathEvaluator::ContinueWithParts(const PathItem& item, const PathRest& rest,
+                                           bool unwrap) {
   for (size_t i = 0; i < item.value.size() && !rest.done(); ++i) {
     SQL_RETURN_IF_ERROR(Continue(item.Part(item.value[i]), rest, unwrap));
   }
@@ -282,7 +283,8 @@ SqlStatus PathEvaluator::ContinueWithParts(const PathItem& item, const PathRest&
 }
 
 SqlStatus AccessorError(std::string_view sqlstate, const char* accessor, const char* applies_to) {
-  return {sqlstate, std::string("jsonpath ") + accessor + " accessor can only be applied to " + applies_to};
+  return {sqlstate,
+          std::string("jsonpath ") + accessor + " accessor can only be applied to " + applies_to};
 }
 
 SqlStatus MissingMember(const PathNode& step, Jsonb value) {
@@ -290,7 +292,8 @@ SqlStatus MissingMember(const PathNode& step, Jsonb value) {
   return {"2203A", "JSON object does not contain key \"" + step.text + "\""};
 }
 
-SqlStatus PathEvaluator::ApplyStep(const PathNode& step, const PathItem& item, const PathRest& rest) {
+SqlStatus PathEvaluator::ApplyStep(const PathNode& step, const PathItem& item,
+                                   const PathRest& rest) {
   if (step.op == PathOp::kMember) {
     if (const auto member = item.value.Find(step.text)) return Continue(item.Part(*member), rest);
     return lenient_ ? SqlStatus() : MissingMember(step, item.value);
@@ -348,7 +351,8 @@ SqlStatus PathEvaluator::ApplyDescendants(const PathNode& step, const PathItem& 
                                           const PathRest& rest) {
   const ScopedValue<bool> lenient(&lenient_, true);
   if (step.first_level == 0) SQL_RETURN_IF_ERROR(Continue(item, rest));
-  const bool leaves = step.first_level == PathNode::kLastLevel && step.last_level == step.first_level;
+  const bool leaves =
+      step.first_level == PathNode::kLastLevel && step.last_level == step.first_level;
   // The containers that are being walked, each with the index of its next part.
   std::vector<std::pair<Jsonb, size_t>> open{{item.value, 0}};
   while (!open.empty() && !rest.done()) {

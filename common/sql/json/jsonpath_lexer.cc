@@ -37,7 +37,9 @@ class PathLexer {
   }
 
  private:
-  bool IsDigit(size_t at) const { return at < rest_.size() && rest_[at] >= '0' && rest_[at] <= '9'; }
+  bool IsDigit(size_t at) const {
+    return at < rest_.size() && rest_[at] >= '0' && rest_[at] <= '9';
+  }
   bool IsWordByte(size_t at) const {
     constexpr std::string_view kSpecial = "?%$.[]{}()|&!=<>@#,*:-+/\\\" \t\n\r\f";
     return at < rest_.size() && kSpecial.find(rest_[at]) == std::string_view::npos;

@@ -238,7 +238,8 @@ class PathParser {
     } else if (t.kind == Kind::kVariable) {
       node->op = PathOp::kVariable;
       node->text = t.text;
-    } else if (t.kind == Kind::kWord && (t.text == "true" || t.text == "false" || t.text == "null")) {
+    } else if (t.kind == Kind::kWord &&
+               (t.text == "true" || t.text == "false" || t.text == "null")) {
       node->text = t.text == "null" ? JsonbNull() : JsonbBool(t.text == "true");
     } else if (IsSymbol("$")) {
       node->op = PathOp::kRoot;
@@ -378,7 +379,8 @@ std::string PathHeadText(const PathNode& node, bool parentheses) {
     case PathOp::kExists:
       return enclosed("exists (" + args + ")");
     case PathOp::kLiteral:
-      return IsNumberLiteral(node) ? enclosed(Jsonb(node.text).ToText()) : Jsonb(node.text).ToText();
+      return IsNumberLiteral(node) ? enclosed(Jsonb(node.text).ToText())
+                                   : Jsonb(node.text).ToText();
     case PathOp::kVariable:
       return "$" + QuotedJson(node.text);
     case PathOp::kRoot:

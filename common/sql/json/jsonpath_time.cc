@@ -8,7 +8,17 @@
 namespace borealis::sql {
 namespace {
 
-enum class PathField : uint8_t { kYear, kMonth, kDay, kHour, kMinute, kSecond, kFraction, kZoneHour, kZoneMinute };
+enum class PathField : uint8_t {
+  kYear,
+  kMonth,
+  kDay,
+  kHour,
+  kMinute,
+  kSecond,
+  kFraction,
+  kZoneHour,
+  kZoneMinute
+};
 
 struct PathFieldPattern {
   std::string_view name;
@@ -18,11 +28,11 @@ struct PathFieldPattern {
 };
 
 constexpr PathFieldPattern kPathFieldPatterns[] = {
-    {"YYYY", PathField::kYear, 4, 5874897},  {"MM", PathField::kMonth, 2, 12},
-    {"DD", PathField::kDay, 2, 31},          {"HH24", PathField::kHour, 2, 23},
-    {"MI", PathField::kMinute, 2, 59},       {"SS", PathField::kSecond, 2, 59},
-    {"MS", PathField::kFraction, 3, 999},    {"US", PathField::kFraction, 6, 999999},
-    {"TZH", PathField::kZoneHour, 2, 15},    {"TZM", PathField::kZoneMinute, 2, 59},
+    {"YYYY", PathField::kYear, 4, 5874897}, {"MM", PathField::kMonth, 2, 12},
+    {"DD", PathField::kDay, 2, 31},         {"HH24", PathField::kHour, 2, 23},
+    {"MI", PathField::kMinute, 2, 59},      {"SS", PathField::kSecond, 2, 59},
+    {"MS", PathField::kFraction, 3, 999},   {"US", PathField::kFraction, 6, 999999},
+    {"TZH", PathField::kZoneHour, 2, 15},   {"TZM", PathField::kZoneMinute, 2, 59},
 };
 
 const PathFieldPattern* PatternAt(std::string_view format) {
@@ -77,7 +87,8 @@ class PathDatetimeReader {
     }
     if (rest_.empty()) return TooShort();
     if (rest_[0] != c) {
-      return BadFormat((quoted ? "unmatched format character " : "unmatched format separator ") + shown);
+      return BadFormat((quoted ? "unmatched format character " : "unmatched format separator ") +
+                       shown);
     }
     rest_.remove_prefix(1);
     return {};
@@ -122,8 +133,8 @@ class PathDatetimeReader {
       return BadFormat("datetime format is not dated and not timed");
     }
     const int64_t minutes = Field(PathField::kHour) * 60 + Field(PathField::kMinute);
-    result_.local = (minutes * 60 + Field(PathField::kSecond)) * kMicrosPerSecond +
-                    Field(PathField::kFraction);
+    result_.local =
+        (minutes * 60 + Field(PathField::kSecond)) * kMicrosPerSecond + Field(PathField::kFraction);
     const int64_t zone = Field(PathField::kZoneHour) * 60 + Field(PathField::kZoneMinute);
     result_.offset = static_cast<int32_t>(west_ ? -60 * zone : 60 * zone);
     if (!result_.has_date) return result_;
@@ -154,19 +165,22 @@ std::string PathDatetime::ToIsoText() const {
   char buffer[96];
   std::string text;
   if (has_date) {
-    std::snprintf(buffer, sizeof(buffer), "%04d-%02d-%02d%s", static_cast<int>(t.year > 0 ? t.year : 1 - t.year), t.month,
-                  t.day, has_time ? "T" : "");
+    std::snprintf(buffer, sizeof(buffer), "%04d-%02d-%02d%s",
+                  static_cast<int>(t.year > 0 ? t.year : 1 - t.year), t.month, t.day,
+                  has_time ? "T" : "");
     text += buffer;
   }
   if (has_time) {
-    std::snprintf(buffer, sizeof(buffer), "%02d:%02d:%02d.%06d", t.hour, t.minute, t.second, t.micros);
+    std::snprintf(buffer, sizeof(buffer), "%02d:%02d:%02d.%06d", t.hour, t.minute, t.second,
+                  t.micros);
     text += buffer;
     text.erase(text.find_last_not_of('0') + 1);
     if (text.back() == '.') text.pop_back();
   }
   if (has_zone) {
     const int minutes = std::abs(offset) / 60;
-    std::snprintf(buffer, sizeof(buffer), "%c%02d:%02d", offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
+    std::snprintf(buffer, sizeof(buffer), "%c%02d:%02d", offset < 0 ? '-' : '+', minutes / 60,
+                  minutes % 60);
     text += buffer;
   }
   return has_date && t.year <= 0 ? text + " BC" : text;

@@ -27,7 +27,9 @@ bool AlignScales(SmallNumeric* a, SmallNumeric* b) {
 
 std::optional<SmallNumeric> SmallNumeric::Of(const Datum& numeric) {
   const std::string_view bytes = numeric.encoded_numeric();
-  if (bytes.size() < kSmallHeaderBytes || bytes.size() > kSmallHeaderBytes + 16 || bytes.size() % 4 != kSmallHeaderBytes) return std::nullopt;
+  if (bytes.size() < kSmallHeaderBytes || bytes.size() > kSmallHeaderBytes + 16 ||
+      bytes.size() % 4 != kSmallHeaderBytes)
+    return std::nullopt;
   SmallNumeric value;
   value.scale = static_cast<uint8_t>(bytes[1]);
   if (value.scale > kSmallScaleMax) return std::nullopt;
@@ -39,23 +41,27 @@ std::optional<SmallNumeric> SmallNumeric::Of(const Datum& numeric) {
 }
 
 std::optional<SmallNumeric> SmallNumeric::Add(SmallNumeric a, SmallNumeric b) {
-  if (!AlignScales(&a, &b) || __builtin_add_overflow(a.units, b.units, &a.units)) return std::nullopt;
+  if (!AlignScales(&a, &b) || __builtin_add_overflow(a.units, b.units, &a.units))
+    return std::nullopt;
   return a;
 }
 
 std::optional<SmallNumeric> SmallNumeric::Subtract(SmallNumeric a, SmallNumeric b) {
-  if (!AlignScales(&a, &b) || __builtin_sub_overflow(a.units, b.units, &a.units)) return std::nullopt;
+  if (!AlignScales(&a, &b) || __builtin_sub_overflow(a.units, b.units, &a.units))
+    return std::nullopt;
   return a;
 }
 
 std::optional<SmallNumeric> SmallNumeric::Multiply(SmallNumeric a, SmallNumeric b) {
   a.scale += b.scale;
-  if (a.scale > kSmallScaleMax || __builtin_mul_overflow(a.units, b.units, &a.units)) return std::nullopt;
+  if (a.scale > kSmallScaleMax || __builtin_mul_overflow(a.units, b.units, &a.units))
+    return std::nullopt;
   return a;
 }
 
 Datum SmallNumeric::ToDatum() const {
-  char bytes[kSmallHeaderBytes + 20] = {units < 0 ? kSmallNegative : '\0', static_cast<char>(scale)};
+  char bytes[kSmallHeaderBytes + 20] = {units < 0 ? kSmallNegative : '\0',
+                                        static_cast<char>(scale)};
   size_t size = kSmallHeaderBytes;
   auto wide = static_cast<unsigned __int128>(units);
   if (units < 0) wide = -wide;
@@ -70,7 +76,8 @@ Datum SmallNumeric::ToDatum() const {
 
 int CompareNumericDatums(const Datum& a, const Datum& b) {
   std::optional<SmallNumeric> x = SmallNumeric::Of(a), y = SmallNumeric::Of(b);
-  if (x && y && AlignScales(&*x, &*y)) return x->units < y->units ? -1 : x->units > y->units ? 1 : 0;
+  if (x && y && AlignScales(&*x, &*y))
+    return x->units < y->units ? -1 : x->units > y->units ? 1 : 0;
   return Numeric::Compare(a.numeric_value(), b.numeric_value());
 }
 

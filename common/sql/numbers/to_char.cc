@@ -64,7 +64,8 @@ class NumberWriter {
       if (mark == Mark::kPoint && d_.whole_only) break;
       Write(f_.tokens[i]);
       const bool ends_in_point = f_.Has({Mark::kPoint}) && f_.fraction == 0;
-      if (ends_in_point ? mark == Mark::kPoint : mark == Mark::kDigit && i == f_.last_digit) SignAfter();
+      if (ends_in_point ? mark == Mark::kPoint : mark == Mark::kDigit && i == f_.last_digit)
+        SignAfter();
     }
     return std::move(out_);
   }
@@ -168,7 +169,8 @@ class NumberWriter {
 
 // 1.23e+04, with `fraction` digits after the point.
 std::string Scientific(const Numeric& value, int whole, int fraction) {
-  if (!value.is_finite()) return " " + std::string(whole, '#') + "." + std::string(fraction + 4, '#');
+  if (!value.is_finite())
+    return " " + std::string(whole, '#') + "." + std::string(fraction + 4, '#');
   // The digits without leading zeros, and the power of ten of the first.
   const auto split = [](const Numeric& v, std::string* digits) {
     *digits = v.Abs().ToString();
@@ -276,17 +278,22 @@ SqlResult<std::string> FormatNumber(double value, int digits, std::string_view f
 void RegisterNumberFormatting(RegistryBuilder* builder) {
   using namespace oid;
   for (const TypeOid type : {kInt4, kInt8, kNumeric, kFloat4, kFloat8}) {
-    builder->Stable("to_char", {type, kText}, kText, SQL_BODY {
-      const std::string_view format = a[1].string_value();
-      const DatumKind kind = a[0].kind();
-      SQL_ASSIGN_OR_RETURN(
-          const std::string text,
-          kind == DatumKind::kDouble
-              ? number_format::FormatFloat(a[0].double_value(), call.function.args[0] == kFloat4 ? 6 : 15, format)
-              : number_format::FormatExact(kind == DatumKind::kInt ? Numeric::FromInt(a[0].int_value()) : a[0].numeric_value(), format));
-      *out = Datum::String(text);
-      return {};
-    });
+    builder->Stable(
+        "to_char", {type, kText}, kText, SQL_BODY {
+          const std::string_view format = a[1].string_value();
+          const DatumKind kind = a[0].kind();
+          SQL_ASSIGN_OR_RETURN(
+              const std::string text,
+              kind == DatumKind::kDouble
+                  ? number_format::FormatFloat(a[0].double_value(),
+                                               call.function.args[0] == kFloat4 ? 6 : 15, format)
+                  : number_format::FormatExact(kind == DatumKind::kInt
+                                                   ? Numeric::FromInt(a[0].int_value())
+                                                   : a[0].numeric_value(),
+                                               format));
+          *out = Datum::String(text);
+          return {};
+        });
   }
 }
 

@@ -17,7 +17,8 @@ class NumberReader {
     if (digits_.ends_with('.')) digits_.pop_back();
     SQL_ASSIGN_OR_RETURN(const Numeric exact, Numeric::Parse(sign_ + digits_));
     const int precision = f_.whole + fraction_read_;
-    SQL_ASSIGN_OR_RETURN(Numeric value, exact.ApplyTypmod(((precision << 16) | fraction_read_) + 4));
+    SQL_ASSIGN_OR_RETURN(Numeric value,
+                         exact.ApplyTypmod(((precision << 16) | fraction_read_) + 4));
     if (f_.shift == 0) return value;
     SQL_ASSIGN_OR_RETURN(const Numeric factor, Numeric::FromInt(10).PowerInt(-f_.shift));
     return Numeric::Multiply(value, factor);
@@ -56,7 +57,8 @@ class NumberReader {
   // Reads a digit or the point, whichever is there, and a sign next to it.
   void ReadPlace(bool digit_expected) {
     if (At(" ")) Skip();
-    if (sign_ == ' ' && digit_expected && digits_read_ == 0) TakeSign(f_.Has({Mark::kAngle}) ? "+-<" : "+-");
+    if (sign_ == ' ' && digit_expected && digits_read_ == 0)
+      TakeSign(f_.Has({Mark::kAngle}) ? "+-<" : "+-");
     const bool past_point = digits_.find('.') != std::string::npos;
     const bool digit = At("0123456789");
     if (digit && past_point && fraction_read_ == f_.fraction) return Skip();

@@ -20,9 +20,11 @@ SqlResult<Datum> BitInput(const Type&, std::string_view text, const IoContext&) 
     if (digit < 0 || (!hex && digit > 1)) {
       const std::string_view rest = text.substr(i);
       return SqlStatus("22P02", "\"" + std::string(rest.substr(0, Utf8Offset(rest, 1))) +
-                                    "\" is not a valid " + (hex ? "hexadecimal" : "binary") + " digit");
+                                    "\" is not a valid " + (hex ? "hexadecimal" : "binary") +
+                                    " digit");
     }
-    for (int bit = hex ? 3 : 0; bit >= 0; --bit) bits += static_cast<char>('0' + (digit >> bit & 1));
+    for (int bit = hex ? 3 : 0; bit >= 0; --bit)
+      bits += static_cast<char>('0' + (digit >> bit & 1));
   }
   return Datum::String(bits);
 }
@@ -33,7 +35,8 @@ SqlResult<Datum> BitReceive(const Type&, std::string_view bytes, const IoContext
   const ByteView packed = in.Take((length + 7) / 8);
   if (!in.done()) return SqlStatus("22P03", "invalid length in external bit string");
   std::string bits(length, '0');
-  for (size_t i = 0; i < length; ++i) bits[i] = static_cast<char>('0' + (packed[i / 8] >> (7 - i % 8) & 1));
+  for (size_t i = 0; i < length; ++i)
+    bits[i] = static_cast<char>('0' + (packed[i / 8] >> (7 - i % 8) & 1));
   return Datum::String(bits);
 }
 
@@ -66,8 +69,10 @@ SqlResult<Datum> ApplyBitTypmod(const Type& type, Datum value, bool explicit_cas
     bits.resize(length, '0');
     return Datum::String(bits);
   }
-  if (type.oid == oid::kVarbit) return SqlStatus("22001", "bit string too long for type " + FormatType(type));
-  return SqlStatus("22026", "bit string length " + std::to_string(size) + " does not match type " + FormatType(type));
+  if (type.oid == oid::kVarbit)
+    return SqlStatus("22001", "bit string too long for type " + FormatType(type));
+  return SqlStatus("22026", "bit string length " + std::to_string(size) + " does not match type " +
+                                FormatType(type));
 }
 
 template <char kOp>
@@ -109,7 +114,8 @@ SqlStatus NegativeBitLength() {
 SqlStatus BitSubstring(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   if (n > 2 && a[2].int_value() < 0) return NegativeBitLength();
   const int64_t from = a[1].int_value();
-  *out = Datum::String(BitRange(a[0].string_value(), from, n > 2 ? from + a[2].int_value() : INT64_MAX));
+  *out = Datum::String(
+      BitRange(a[0].string_value(), from, n > 2 ? from + a[2].int_value() : INT64_MAX));
   return {};
 }
 
@@ -147,7 +153,8 @@ SqlStatus BitAt(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 // Takes the low bits, as many as the typmod says, and extends the sign beyond 64.
 SqlStatus IntegerToBits(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   std::string bits;
-  const int64_t length = a[1].int_value() < 1 || a[1].int_value() > kBitLengthMax ? 1 : a[1].int_value();
+  const int64_t length =
+      a[1].int_value() < 1 || a[1].int_value() > kBitLengthMax ? 1 : a[1].int_value();
   for (int64_t bit = length - 1; bit >= 0; --bit) {
     bits += static_cast<char>('0' + (a[0].int_value() >> std::min<int64_t>(bit, 63) & 1));
   }
@@ -179,18 +186,20 @@ void AddBitOperators(RegistryBuilder* b) {
   b->Op("#", "bitxor", {kBit, kBit}, kBit, BitBinary<'#'>);
   b->Op("<<", "bitshiftleft", {kBit, kInt4}, kBit, BitShift<1>);
   b->Op(">>", "bitshiftright", {kBit, kInt4}, kBit, BitShift<-1>);
-  b->Op("~", "bitnot", {kBit}, kBit, SQL_BODY {
-    std::string bits(a[0].string_value());
-    for (char& bit : bits) bit ^= 1;
-    *out = Datum::String(bits);
-    return {};
-  });
-  b->Op("||", "bitcat", {kVarbit, kVarbit}, kVarbit, SQL_BODY {
-    std::string bits(a[0].string_value());
-    SQL_RETURN_IF_ERROR(AppendText(a[1].string_value(), &bits));
-    *out = Datum::String(bits);
-    return {};
-  });
+  b->Op(
+      "~", "bitnot", {kBit}, kBit, SQL_BODY {
+        std::string bits(a[0].string_value());
+        for (char& bit : bits) bit ^= 1;
+        *out = Datum::String(bits);
+        return {};
+      });
+  b->Op(
+      "||", "bitcat", {kVarbit, kVarbit}, kVarbit, SQL_BODY {
+        std::string bits(a[0].string_value());
+        SQL_RETURN_IF_ERROR(AppendText(a[1].string_value(), &bits));
+        *out = Datum::String(bits);
+        return {};
+      });
 }
 
 }  // namespace
@@ -228,16 +237,19 @@ void RegisterBitStringFunctions(RegistryBuilder* b) {
   b->Add("overlay", {kBit, kBit, kInt4, kInt4}, kBit, BitOverlay);
   b->Add("get_bit", {kBit, kInt4}, kInt4, BitAt);
   b->Add("set_bit", {kBit, kInt4, kInt4}, kBit, BitAt);
-  b->Add("bit_count", {kBit}, kInt8, SQL_BODY {
-    const std::string_view bits = a[0].string_value();
-    *out = Datum::Int(std::count(bits.begin(), bits.end(), '1'));
-    return {};
-  });
-  b->Add("position", {kBit, kBit}, kInt4, SQL_BODY {
-    const std::string_view bits = a[0].string_value();
-    *out = Datum::Int(bits.empty() ? 0 : static_cast<int64_t>(bits.find(a[1].string_value()) + 1));
-    return {};
-  });
+  b->Add(
+      "bit_count", {kBit}, kInt8, SQL_BODY {
+        const std::string_view bits = a[0].string_value();
+        *out = Datum::Int(std::count(bits.begin(), bits.end(), '1'));
+        return {};
+      });
+  b->Add(
+      "position", {kBit, kBit}, kInt4, SQL_BODY {
+        const std::string_view bits = a[0].string_value();
+        *out =
+            Datum::Int(bits.empty() ? 0 : static_cast<int64_t>(bits.find(a[1].string_value()) + 1));
+        return {};
+      });
   b->AddRelabel(kBit, kVarbit, CastContext::kImplicit);
   b->AddRelabel(kVarbit, kBit, CastContext::kImplicit);
   for (const TypeOid integer : {kInt4, kInt8}) {

@@ -41,7 +41,8 @@ JsonSteps StepsOfSubscripts(std::span<const Datum> subscripts) {
   return steps;
 }
 
-SqlStatus FetchJsonbSubscript(const Datum& container, std::span<const Datum> subscripts, Datum* out) {
+SqlStatus FetchJsonbSubscript(const Datum& container, std::span<const Datum> subscripts,
+                              Datum* out) {
   SQL_ASSIGN_OR_RETURN(const std::optional<JsonValue> part,
                        JsonValue::Of(oid::kJsonb, container).Follow(StepsOfSubscripts(subscripts)));
   *out = part ? part->ToDatum() : Datum();
@@ -68,7 +69,8 @@ SqlStatus CastJsonbScalar(CallInfo& call, const Datum* a, size_t n, Datum* out) 
   const Jsonb value(a[0].string_value());
   const TypeOid to = call.function.result;
   if (value.kind() != (to == oid::kBool ? JsonKind::kBool : JsonKind::kNumber)) {
-    const std::string kind(value.kind() == JsonKind::kNumber ? "numeric" : JsonKindName(value.kind()));
+    const std::string kind(value.kind() == JsonKind::kNumber ? "numeric"
+                                                             : JsonKindName(value.kind()));
     return {"22023", "cannot cast jsonb " + kind + " to type " + FormatType(to)};
   }
   if (to == oid::kBool) {
@@ -91,7 +93,8 @@ void RegisterJsonTypes(TypeBuilder* builder) {
   json.output = [](const Type&, const Datum& value, std::string* out, const IoContext&) {
     out->append(value.string_value());
   };
-  json.receive = [](const Type& type, std::string_view bytes, const IoContext& io) -> SqlResult<Datum> {
+  json.receive = [](const Type& type, std::string_view bytes,
+                    const IoContext& io) -> SqlResult<Datum> {
     SQL_RETURN_IF_ERROR(CheckJsonEncoding(bytes));
     return JsonInput(type, bytes, io);
   };

@@ -18,7 +18,8 @@ std::optional<Bytes> MatchMacLayout(std::string_view text, std::string_view layo
     if (text.empty()) return std::nullopt;
     size_t length = 1;
     if (part == 'x' || part == 'y') {
-      const int high = ascii::HexValue(text[0]), low = text.size() > 1 ? ascii::HexValue(text[1]) : -1;
+      const int high = ascii::HexValue(text[0]),
+                low = text.size() > 1 ? ascii::HexValue(text[1]) : -1;
       if (high < 0 || (low < 0 && part == 'x')) return std::nullopt;
       PutU8(&bytes, static_cast<uint8_t>(low < 0 ? high : high * 16 + low));
       if (low >= 0) length = 2;
@@ -31,7 +32,8 @@ std::optional<Bytes> MatchMacLayout(std::string_view text, std::string_view layo
 }
 
 std::optional<Bytes> ParseMacaddr(std::string_view text) {
-  for (const char* layout : {"y:y:y:y:y:y", "y-y-y-y-y-y", "xxx:xxx", "xxx-xxx", "xx.xx.xx", "xx-xx-xx", "xxxxxy"}) {
+  for (const char* layout :
+       {"y:y:y:y:y:y", "y-y-y-y-y-y", "xxx:xxx", "xxx-xxx", "xx.xx.xx", "xx-xx-xx", "xxxxxy"}) {
     if (std::optional<Bytes> bytes = MatchMacLayout(text, layout)) return bytes;
   }
   return std::nullopt;
@@ -44,7 +46,8 @@ std::optional<Bytes> ParseMacaddr8(std::string_view text) {
   for (size_t at = 0; at < text.size() && layout.size() <= 16;) {
     layout += 'x';
     at += 2;
-    if (first != std::string_view::npos && at < text.size() && text[at] == text[first]) layout += text[at++];
+    if (first != std::string_view::npos && at < text.size() && text[at] == text[first])
+      layout += text[at++];
   }
   std::optional<Bytes> bytes = MatchMacLayout(text, layout);
   if (bytes && bytes->size() == 6) bytes->insert(3, kEui64Filler);
@@ -53,14 +56,17 @@ std::optional<Bytes> ParseMacaddr8(std::string_view text) {
 
 SqlResult<Datum> MacInput(const Type& type, std::string_view text, const IoContext&) {
   const std::string_view trimmed = ascii::Trim(text);
-  const std::optional<Bytes> bytes = type.oid == oid::kMacaddr ? ParseMacaddr(trimmed) : ParseMacaddr8(trimmed);
+  const std::optional<Bytes> bytes =
+      type.oid == oid::kMacaddr ? ParseMacaddr(trimmed) : ParseMacaddr8(trimmed);
   if (bytes) return Datum::String(*bytes);
-  return SqlStatus("22P02", "invalid input syntax for type " + TypeName(type) + ": \"" + std::string(text) + "\"");
+  return SqlStatus("22P02", "invalid input syntax for type " + TypeName(type) + ": \"" +
+                                std::string(text) + "\"");
 }
 
 void MacOutput(const Type&, const Datum& value, std::string* out, const IoContext&) {
   const std::string_view bytes = value.string_value();
-  for (size_t i = 0; i < bytes.size(); ++i) out->append(i > 0 ? ":" : "").append(ToHex(bytes.substr(i, 1)));
+  for (size_t i = 0; i < bytes.size(); ++i)
+    out->append(i > 0 ? ":" : "").append(ToHex(bytes.substr(i, 1)));
 }
 
 SqlResult<Datum> MacReceive(const Type& type, std::string_view data, const IoContext&) {
@@ -76,7 +82,9 @@ SqlStatus MacBitwise(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   Bytes bytes(a[0].string_value());
   for (size_t i = 0; i < bytes.size(); ++i) {
     const char other = a[n - 1].string_value()[i];
-    bytes[i] = static_cast<char>(kOp == '~' ? ~other : kOp == '&' ? bytes[i] & other : bytes[i] | other);
+    bytes[i] = static_cast<char>(kOp == '~'   ? ~other
+                                 : kOp == '&' ? bytes[i] & other
+                                              : bytes[i] | other);
   }
   *out = Datum::String(bytes);
   return {};
@@ -118,24 +126,27 @@ void RegisterMacAddressFunctions(RegistryBuilder* b) {
     b->Op("~", b->Intern(FormatType(t) + "_not"), {t}, t, MacBitwise<'~'>);
     b->Op("&", b->Intern(FormatType(t) + "_and"), {t, t}, t, MacBitwise<'&'>);
     b->Op("|", b->Intern(FormatType(t) + "_or"), {t, t}, t, MacBitwise<'|'>);
-    b->Add("trunc", {t}, t, SQL_BODY {
-      Bytes bytes(a[0].string_value().substr(0, 3));
-      bytes.resize(a[0].string_value().size());
-      *out = Datum::String(bytes);
-      return {};
-    });
+    b->Add(
+        "trunc", {t}, t, SQL_BODY {
+          Bytes bytes(a[0].string_value().substr(0, 3));
+          bytes.resize(a[0].string_value().size());
+          *out = Datum::String(bytes);
+          return {};
+        });
   }
-  b->Add("macaddr8_set7bit", {kMacaddr8}, kMacaddr8, SQL_BODY {
-    Bytes bytes(a[0].string_value());
-    bytes[0] |= 2;
-    *out = Datum::String(bytes);
-    return {};
-  });
+  b->Add(
+      "macaddr8_set7bit", {kMacaddr8}, kMacaddr8, SQL_BODY {
+        Bytes bytes(a[0].string_value());
+        bytes[0] |= 2;
+        *out = Datum::String(bytes);
+        return {};
+      });
   b->AddCast(kMacaddr8, kMacaddr, CastContext::kImplicit, NarrowMacaddr8);
-  b->AddCast(kMacaddr, kMacaddr8, CastContext::kImplicit, SQL_BODY {
-    *out = Datum::String(Bytes(a[0].string_value()).insert(3, kEui64Filler));
-    return {};
-  });
+  b->AddCast(
+      kMacaddr, kMacaddr8, CastContext::kImplicit, SQL_BODY {
+        *out = Datum::String(Bytes(a[0].string_value()).insert(3, kEui64Filler));
+        return {};
+      });
 }
 
 }  // namespace borealis::sql

@@ -49,7 +49,11 @@ std::optional<Bytes> ParseOctets(std::string_view text, bool cidr) {
 int ClassfulPrefix(const Bytes& octets) {
   const auto first = static_cast<uint8_t>(octets[0]);
   if (first == 224 && octets.size() == 1) return 4;
-  const int of_class = first >= 240 ? 32 : first >= 224 ? 8 : first >= 192 ? 24 : first >= 128 ? 16 : 8;
+  const int of_class = first >= 240   ? 32
+                       : first >= 224 ? 8
+                       : first >= 192 ? 24
+                       : first >= 128 ? 16
+                                      : 8;
   return std::max(of_class, static_cast<int>(octets.size()) * 8);
 }
 
@@ -79,7 +83,8 @@ SqlResult<Datum> NetworkInput(const Type& type, std::string_view text, const IoC
   const bool cidr = type.oid == oid::kCidr;
   const std::optional<NetworkAddress> value = ParseNetworkAddress(text, cidr);
   if (!value) {
-    return SqlStatus("22P02", "invalid input syntax for type " + TypeName(type) + ": \"" + std::string(text) + "\"");
+    return SqlStatus("22P02", "invalid input syntax for type " + TypeName(type) + ": \"" +
+                                  std::string(text) + "\"");
   }
   if (cidr && value->Masked(value->prefix) != value->address) {
     return SqlStatus("22P02", "invalid cidr value: \"" + std::string(text) + "\"")
@@ -96,7 +101,8 @@ void NetworkOutput(const Type& type, const Datum& datum, std::string* out, const
 
 SqlResult<Datum> NetworkReceive(const Type& type, std::string_view bytes, const IoContext&) {
   const auto invalid = [&](const char* what) {
-    return SqlStatus("22P03", std::string("invalid ") + what + " in external \"" + TypeName(type) + "\" value");
+    return SqlStatus(
+        "22P03", std::string("invalid ") + what + " in external \"" + TypeName(type) + "\" value");
   };
   if (bytes.size() < 4) return invalid("length");
   if (bytes[0] != kWireIpv4 && bytes[0] != kWireIpv6) return invalid("address family");
@@ -105,7 +111,8 @@ SqlResult<Datum> NetworkReceive(const Type& type, std::string_view bytes, const 
   const NetworkAddress value{Bytes(bytes.substr(4)), static_cast<uint8_t>(bytes[1])};
   if (value.prefix > value.bits()) return invalid("bits");
   if (type.oid == oid::kCidr && value.Masked(value.prefix) != value.address) {
-    return SqlStatus("22P03", "invalid external \"cidr\" value").WithDetail("Value has bits set to right of mask.");
+    return SqlStatus("22P03", "invalid external \"cidr\" value")
+        .WithDetail("Value has bits set to right of mask.");
   }
   return value.ToDatum();
 }
@@ -134,7 +141,8 @@ NetworkAddress NetworkAddress::Of(const Datum& value) {
 }
 
 Datum NetworkAddress::ToDatum() const {
-  return Datum::String(static_cast<char>(version()) + Masked(prefix) + static_cast<char>(prefix) + address);
+  return Datum::String(static_cast<char>(version()) + Masked(prefix) + static_cast<char>(prefix) +
+                       address);
 }
 
 Bytes NetworkAddress::Masked(int length, bool set) const {
