@@ -58,6 +58,7 @@ Status Catalog::Bootstrap(const BootstrapOptions& options) {
           SchemaDescriptor{kInformationSchemaOid, "information_schema", kBootstrapRoleOid}}) {
       RETURN_IF_ERROR(put(SchemaKey(schema.oid), Encode(schema)));
     }
+    for (const auto& [key, value] : options.extra_rows) RETURN_IF_ERROR(put(key, value));
     Result<txn::CommitResult> committed = txn->Commit();
     if (committed.ok())
       return manager_->storage()->WaitForLocal(committed->version, options.timeout);

@@ -27,6 +27,8 @@ struct BootstrapOptions {
   std::string scram_verifier;  // of the superuser's password
   std::string database = "postgres";
   std::chrono::milliseconds timeout{10000};
+  // More rows of the system keyspace for the first catalog, as (key, value).
+  std::vector<std::pair<Bytes, Bytes>> extra_rows = {};
 };
 
 class Catalog : public storage_client::StreamObserver {
@@ -82,12 +84,21 @@ class Catalog : public storage_client::StreamObserver {
   // setval(seq, value, is_called): autonomous; raises the epoch. kInvalidArgument when out of
   // bounds (22003); kDeadlineExceeded as for NextVal.
   Status SetVal(txn::Txn* txn, const SequenceDescriptor& sequence, int64_t value, bool is_called);
-  // last_value and is_called as SELECT from the sequence shows them.
+  // last_value and is_called as SELECT from the sequence shows them: exact if this writer took the
+  // last range, else the end of that range.
   struct SequenceState {
     int64_t last_value = 1;
     bool is_called = false;
   };
   Result<SequenceState> ReadSequence(txn::Txn* txn, const SequenceDescriptor& sequence);
+  // Does the same and gives up the rest of this writer's range, for a caller that writes the state.
+  Result<SequenceState> TakeOverSequence(txn::Txn* txn, const SequenceDescriptor& sequence);
+
+  // ---- temporary schemas; each call runs in transactions of its own
+  // Drops a session's temporary schema with all that is in it, if it exists.
+  Status DropTemporarySchema(Oid database, const std::string& name);
+  // Drops those that earlier processes of the writer with this name have left behind.
+  Status DropOrphanedTemporarySchemas(const std::string& writer_name);
 
   // ---- StreamObserver
   void OnApplied(const wire::StreamRequest& request) override;
