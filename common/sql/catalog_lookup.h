@@ -1,6 +1,7 @@
 // Catalog look-ups for SQL functions and for the input and output of the reg* types.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -36,7 +37,14 @@ struct ObjectName {
   bool visible = true;  // the bare name finds this object on the search path
 };
 
-enum class DefinitionKind : uint8_t { kIndex, kConstraint, kView, kRule };
+struct ObjectAddress {
+  ObjectClass kind = ObjectClass::kRelation;
+  uint32_t oid = 0;
+  int column = 0;  // the attnum, for a column of a relation
+  friend auto operator<=>(const ObjectAddress&, const ObjectAddress&) = default;
+};
+
+enum class DefinitionKind : uint8_t { kIndex, kConstraint, kView, kRule, kOwnedSequence };
 
 // Reads the catalog of the running statement. SessionContext::Catalog() returns one. A result is
 // empty when the object does not exist.
@@ -49,18 +57,26 @@ class CatalogLookup {
   virtual std::optional<uint32_t> Find(ObjectClass kind, const std::vector<std::string>& name) = 0;
 
   // Returns the text of pg_get_indexdef, pg_get_constraintdef, pg_get_viewdef or pg_get_ruledef.
-  // A `column` above 0 selects one column of an index.
+  // A `column` above 0 selects one column of an index. kOwnedSequence gives the qualified name of
+  // the sequence that a column of the table `oid` owns.
   virtual SqlResult<std::optional<std::string>> Definition(DefinitionKind kind, uint32_t oid,
                                                            int column, bool pretty) = 0;
   // Prints a pg_node_tree value whose columns belong to `relation`, as pg_get_expr does.
   virtual SqlResult<std::optional<std::string>> Expression(std::string_view tree, uint32_t relation,
                                                            bool pretty) = 0;
 
+  // Returns the columns, relations and user-defined types that such a value names.
+  virtual SqlResult<std::vector<ObjectAddress>> References(std::string_view tree,
+                                                           uint32_t relation) = 0;
+
   // Returns whether `role` (0 for PUBLIC) holds a privilege, given by its letter in an aclitem. A
   // `column` above 0 also counts grants on that column, and -1 those on any column. For kRole the
   // letters are 'U' (has the privileges of) and 'm' (is a member of).
   virtual std::optional<bool> HasPrivilege(uint32_t role, ObjectClass kind, uint32_t oid,
                                            int column, char privilege, bool grant_option) = 0;
+
+  // Returns the estimated size of a database's tables.
+  virtual std::optional<int64_t> DatabaseBytes(uint32_t oid) = 0;
 
   // Returns the rows of a pg_catalog table whose `key_column` equals `key`, each reduced to the
   // text of `columns`. Requires that the table and the columns exist.

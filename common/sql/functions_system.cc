@@ -1,7 +1,9 @@
-// Functions over the session, the catalog and the node: what psql, drivers and pgbench ask.
+// Functions that report on the session, its transaction and its sequences. Those that read the
+// catalog are under system/.
 #include <cmath>
 
 #include "common/sql/functions_internal.h"
+#include "common/sql/text/encoding.h"
 
 namespace borealis::sql {
 namespace {
@@ -130,10 +132,6 @@ void AddIdentity(RegistryBuilder* b) {
         if (seconds > 0 && std::isfinite(seconds)) SQL_RETURN_IF_ERROR(session->Sleep(seconds));
         return PutVoid(out);
       });
-  for (const char* name : {"inet_server_addr", "inet_client_addr"}) {
-    b->Stable(
-        name, {}, kText, SQL_BODY { return SqlStatus(); });
-  }
 }
 
 void AddTransactions(RegistryBuilder* b) {
@@ -194,237 +192,95 @@ void AddTransactions(RegistryBuilder* b) {
          return {};
        })
       .defaults = 1;
-  b->Stable(
-      "pg_get_serial_sequence", {kText, kText}, kText, SQL_BODY {
-        SQL_SESSION_OR_RETURN(session);
-        SQL_ASSIGN_OR_RETURN(auto v,
-                             session->SerialSequence(a[0].string_value(), a[1].string_value()));
-        return PutOptional(v, out);
-      });
 }
 
-SqlStatus Definition(const std::optional<std::string>& v, Datum* out) {
-  return PutOptional(v, out);
-}
-
-SqlStatus Visible(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  SQL_SESSION_OR_RETURN(session);
-  const auto relation = session->FindRelationName(OidOf(a[0]));
-  if (relation) *out = Datum::Bool(relation->visible);
+// Returns the host or the port of one end of the connection, given as "host:port".
+SqlStatus PutAddress(CallInfo& call, std::string_view address, Datum* out) {
+  const size_t colon = address.rfind(':');
+  if (colon == std::string_view::npos) return {};
+  std::string_view part = address.substr(colon + 1);
+  if (call.function.result == kInet) part = address.substr(0, colon);
+  if (part.starts_with('[')) part = part.substr(1, part.size() - 2);
+  SQL_ASSIGN_OR_RETURN(*out, TextInput(Type{call.function.result}, part));
   return {};
 }
 
-SqlStatus AlwaysTrue(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(true);
-  return {};
-}
-SqlStatus AlwaysNull(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  return {};
-}
-
-void AddDefinitions(RegistryBuilder* b) {
-  b->Stable(
-      "pg_get_userbyid", {kOid}, kName, SQL_BODY {
-        SQL_SESSION_OR_RETURN(session);
-        const auto name = session->RoleName(OidOf(a[0]));
-        return PutText(name ? *name : "unknown (OID=" + std::to_string(OidOf(a[0])) + ")", out);
-      });
-  b->Stable(
-       "format_type", {kOid, kInt4}, kText,
-       SQL_BODY {
-         if (a[0].is_null()) return {};
-         return PutText(
-             FormatType(OidOf(a[0]), a[1].is_null() ? -1 : static_cast<int32_t>(a[1].int_value())),
-             out);
-       })
-      .strict = false;
-  // The catalog keeps expressions as SQL text: that is what pg_node_tree holds here.
-  const auto text_of_tree = SQL_BODY {
-    return PutText(a[0].string_value(), out);
+void AddConnection(RegistryBuilder* b) {
+  const FunctionBody client = SQL_BODY {
+    SQL_SESSION_OR_RETURN(session);
+    return PutAddress(call, session->ClientAddress(), out);
   };
-  for (TypeOid tree : {kPgNodeTree, kText}) {
-    b->Stable("pg_get_expr", {tree, kOid, kBool}, kText, text_of_tree).defaults = 1;
-  }
-  b->Stable(
-      "pg_get_indexdef", {kOid}, kText, SQL_BODY {
+  const FunctionBody server = SQL_BODY {
+    SQL_SESSION_OR_RETURN(session);
+    return PutAddress(call, session->ServerAddress(), out);
+  };
+  b->Stable("inet_client_addr", {}, kInet, client);
+  b->Stable("inet_client_port", {}, kInt4, client);
+  b->Stable("inet_server_addr", {}, kInet, server);
+  b->Stable("inet_server_port", {}, kInt4, server);
+  b->Volatile(
+      "current_query", {}, kText, SQL_BODY {
         SQL_SESSION_OR_RETURN(session);
-        return Definition(session->IndexDefinition(OidOf(a[0]), 0), out);
+        return PutText(session->CurrentQuery(), out);
       });
-  b->Stable(
-      "pg_get_indexdef", {kOid, kInt4, kBool}, kText, SQL_BODY {
-        SQL_SESSION_OR_RETURN(session);
-        return Definition(session->IndexDefinition(OidOf(a[0]), static_cast<int>(a[1].int_value())),
-                          out);
-      });
-  b->Stable(
-       "pg_get_constraintdef", {kOid, kBool}, kText,
-       SQL_BODY {
-         SQL_SESSION_OR_RETURN(session);
-         return Definition(session->ConstraintDefinition(OidOf(a[0]), n > 1 && a[1].bool_value()),
-                           out);
-       })
-      .defaults = 1;
-  b->Stable(
-       "pg_get_viewdef", {kOid, kBool}, kText,
-       SQL_BODY {
-         SQL_SESSION_OR_RETURN(session);
-         return Definition(session->ViewDefinition(OidOf(a[0])), out);
-       })
-      .defaults = 1;
-  for (const char* name :
-       {"pg_get_triggerdef", "pg_get_ruledef", "pg_get_functiondef", "pg_get_function_result",
-        "pg_get_function_arguments", "pg_get_statisticsobjdef_columns", "pg_get_partkeydef",
-        "pg_tablespace_location"}) {
-    b->Stable(name, {kOid}, kText, AlwaysNull);
+  // A writer reads its configuration only when it starts.
+  for (const char* name : {"pg_postmaster_start_time", "pg_conf_load_time"}) {
+    b->Stable(
+        name, {}, kTimestamptz, SQL_BODY {
+          SQL_SESSION_OR_RETURN(session);
+          *out = Datum::Int(session->ServerStartTimestamp());
+          return {};
+        });
   }
-  b->Stable("pg_get_triggerdef", {kOid, kBool}, kText, AlwaysNull);
-  b->Stable("pg_get_ruledef", {kOid, kBool}, kText, AlwaysNull);
-  b->Stable("pg_get_partition_constraintdef", {kOid}, kText, AlwaysNull);
-  b->Stable("pg_table_is_visible", {kOid}, kBool, Visible);
-  for (const char* name :
-       {"pg_type_is_visible", "pg_function_is_visible", "pg_operator_is_visible",
-        "pg_collation_is_visible", "pg_opclass_is_visible", "pg_statistics_obj_is_visible"}) {
-    b->Stable(name, {kOid}, kBool, AlwaysTrue);
-  }
-  b->Stable("pg_relation_is_publishable", {kRegclass}, kBool, AlwaysTrue);
   b->Stable(
-      "pg_relation_is_updatable", {kRegclass, kBool}, kInt4, SQL_BODY {
-        *out = Datum::Int(28);  // insert, update, delete
-        return {};
+      "pg_encoding_to_char", {kInt4}, kName, SQL_BODY {
+        const Encoding* encoding = FindEncodingById(a[0].int_value());
+        return PutText(encoding != nullptr ? encoding->name : "", out);
       });
-  b->Stable("obj_description", {kOid, kName}, kText, AlwaysNull).defaults = 1;
-  b->Stable("col_description", {kOid, kInt4}, kText, AlwaysNull);
-  b->Stable("shobj_description", {kOid, kName}, kText, AlwaysNull);
-  b->Stable(
-      "pg_encoding_to_char", {kInt4}, kName,
-      SQL_BODY { return PutText(a[0].int_value() == 6 ? "UTF8" : "", out); });
   b->Stable(
       "pg_char_to_encoding", {kName}, kInt4, SQL_BODY {
-        const std::string_view s = a[0].string_value();
-        *out = Datum::Int(s == "UTF8" || s == "utf8" || s == "UTF-8" ? 6 : -1);
+        const Encoding* encoding = FindEncoding(a[0].string_value());
+        *out = Datum::Int(encoding != nullptr ? encoding->id : -1);
         return {};
       });
   b->Stable(
-      "pg_client_encoding", {}, kName, SQL_BODY { return PutText("UTF8", out); });
+      "pg_client_encoding", {}, kName, SQL_BODY {
+        SQL_SESSION_OR_RETURN(session);
+        SQL_ASSIGN_OR_RETURN(auto name, session->GetSetting("client_encoding", false));
+        return PutOptional(name, out);
+      });
+  b->Stable(
+      "getdatabaseencoding", {}, kName, SQL_BODY { return PutText("UTF8", out); });
 }
 
-SqlStatus ToReg(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  auto found = TextInput({call.function.result, -1}, a[0].string_value(), IoOf(call.context));
-  if (found.ok()) {
-    *out = *found;
-    return {};
-  }
-  const std::string_view state = found.sqlstate();
-  if (state == "42P01" || state == "42704" || state == "3F000") return {};
-  return found.status();
-}
-
-// record_field(record, n): the text of its n-th field. (r).name is made of it, for a record is kept
-// as its text.
-SqlStatus RecordField(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  const std::string_view text = a[0].string_value();
-  int64_t left = a[1].int_value();
-  std::string field;
-  bool quoted = false, is_null = true;
-  for (size_t i = 1; i < text.size(); ++i) {
-    char c = text[i];
-    if (!quoted && (c == ',' || c == ')')) {
-      if (--left == 0) return is_null ? SqlStatus() : PutText(field, out);
-      field.clear();
-      is_null = true;
-      continue;
-    }
-    is_null = false;
-    const bool doubled = quoted && c == '"' && text.substr(i, 2) == "\"\"";
-    if (c == '"' && !doubled) {
-      quoted = !quoted;
-      continue;
-    }
-    if ((doubled || c == '\\') && i + 1 < text.size()) c = text[++i];
-    field += c;
-  }
+template <bool kNulls>
+SqlStatus CountArguments(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  int64_t count = 0;
+  for (size_t i = 0; i < n; ++i) count += a[i].is_null() == kNulls ? 1 : 0;
+  *out = Datum::Int(count);
   return {};
 }
 
-std::string Pretty(int64_t bytes) {
-  static constexpr const char* kUnits[] = {"bytes", "kB", "MB", "GB", "TB", "PB"};
-  int unit = 0;
-  double v = static_cast<double>(bytes);
-  while (std::fabs(v) >= 10240 && unit < 5) {
-    v /= 1024;
-    ++unit;
+void AddValueInspection(RegistryBuilder* b) {
+  const FunctionBody type_of = SQL_BODY {
+    *out = Datum::Int(call.args[0]->type.oid);
+    return {};
+  };
+  b->Stable("pg_typeof", {kAny}, kRegtype, type_of).strict = false;
+  for (Function* count : {&b->Add("num_nulls", {kAny}, kInt4, CountArguments<true>),
+                          &b->Add("num_nonnulls", {kAny}, kInt4, CountArguments<false>)}) {
+    count->variadic = true;
+    count->strict = false;
   }
-  return std::to_string(static_cast<int64_t>(std::llround(v))) + " " + kUnits[unit];
-}
-
-void AddMisc(RegistryBuilder* b) {
-  b->Stable("to_regclass", {kText}, kRegclass, ToReg);
-  b->Stable("to_regtype", {kText}, kRegtype, ToReg);
-  b->Stable("to_regrole", {kText}, kRegrole, ToReg);
-  b->Stable("to_regnamespace", {kText}, kRegnamespace, ToReg);
-  b->Add("record_field", {kRecord, kInt4}, kText, RecordField);
-  for (const char* name :
-       {"pg_table_size", "pg_relation_size", "pg_total_relation_size", "pg_indexes_size"}) {
-    b->Stable(
-        name, {kRegclass}, kInt8, SQL_BODY {
-          SQL_SESSION_OR_RETURN(session);
-          *out = Datum::Int(session->RelationSize(OidOf(a[0])));
-          return {};
-        });
-  }
-  for (TypeOid type : {kOid, kName}) {
-    b->Stable(
-        "pg_database_size", {type}, kInt8, SQL_BODY {
-          *out = Datum::Int(0);
-          return {};
-        });
-  }
-  b->Add(
-      "pg_size_pretty", {kInt8}, kText,
-      SQL_BODY { return PutText(Pretty(a[0].int_value()), out); });
-  // Every role may do everything for now: grants come with roles.
-  for (const char* name :
-       {"has_table_privilege", "has_schema_privilege", "has_database_privilege",
-        "has_sequence_privilege", "has_column_privilege", "has_any_column_privilege"}) {
-    b->Stable(name, {kOid, kText}, kBool, AlwaysTrue);
-    b->Stable(name, {kText, kText}, kBool, AlwaysTrue);
-    b->Stable(name, {kName, kOid, kText}, kBool, AlwaysTrue);
-  }
-  b->Stable("pg_has_role", {kOid, kText}, kBool, AlwaysTrue);
-  b->Stable("pg_has_role", {kName, kOid, kText}, kBool, AlwaysTrue);
-  b->Stable(
-       "pg_typeof", {kAny}, kRegtype,
-       SQL_BODY {
-         *out = Datum::Int(call.args[0]->type.oid);
-         return {};
-       })
-      .strict = false;
-  b->Stable("pg_postmaster_start_time", {}, kTimestamptz, AlwaysNull);
-  b->Stable("pg_conf_load_time", {}, kTimestamptz, AlwaysNull);
-  b->Stable(
-      "pg_stat_get_numscans", {kOid}, kInt8, SQL_BODY {
-        *out = Datum::Int(0);
-        return {};
-      });
-  b->Add(
-       "num_nulls", {kAny}, kInt4,
-       SQL_BODY {
-         int64_t count = 0;
-         for (size_t i = 0; i < n; ++i) count += a[i].is_null();
-         *out = Datum::Int(count);
-         return {};
-       })
-      .variadic = true;
-  b->functions.back().strict = false;
 }
 
 }  // namespace
 
-void AddSystem(RegistryBuilder* b) {
+void RegisterSessionFunctions(RegistryBuilder* b) {
   AddIdentity(b);
   AddTransactions(b);
-  AddDefinitions(b);
-  AddMisc(b);
+  AddConnection(b);
+  AddValueInspection(b);
 }
 
 }  // namespace borealis::sql

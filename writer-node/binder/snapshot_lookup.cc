@@ -1,7 +1,17 @@
 #include "writer-node/binder/snapshot_lookup.h"
 
+#include "common/sql/aggregates.h"
+#include "common/sql/collation.h"
+#include "common/sql/functions.h"
 #include "common/sql/io.h"
 #include "common/sql/session_context.h"
+#include "common/sql/system/acl_text.h"
+#include "common/sql/system/display_names.h"
+#include "common/sql/type_functions.h"
+#include "writer-node/binder/definitions.h"
+#include "writer-node/binder/print_view.h"
+#include "writer-node/catalog/privileges.h"
+#include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/catalog/virtual_tables.h"
 
 namespace borealis::binder {
@@ -9,29 +19,60 @@ namespace {
 
 using sql::ObjectClass;
 using sql::ObjectName;
+using OptionalText = std::optional<std::string>;
+
+struct FixedObject {
+  ObjectClass kind;
+  uint32_t oid;
+  std::string_view name;
+};
+constexpr FixedObject kFixedObjects[] = {{ObjectClass::kTablespace, 1663, "pg_default"},
+                                         {ObjectClass::kTablespace, 1664, "pg_global"},
+                                         {ObjectClass::kLanguage, 12, "internal"}};
+
+ObjectName MakeObjectName(std::string_view schema, std::string_view name) {
+  return {std::string(schema), std::string(name)};
+}
+
+std::optional<ObjectName> BuiltinName(ObjectClass kind, uint32_t oid) {
+  if (kind == ObjectClass::kFunction || kind == ObjectClass::kOperator) {
+    if (const sql::Function* function = sql::FindFunction(oid)) {
+      const std::string_view name = kind == ObjectClass::kFunction ? function->name : function->op;
+      if (!name.starts_with("_pg_")) return MakeObjectName("pg_catalog", name);
+      return ObjectName{"information_schema", std::string(name), false};
+    }
+    if (const auto* io = sql::FindTypeFunction(oid)) return MakeObjectName("pg_catalog", io->name);
+    for (const sql::Aggregate& aggregate : sql::AllAggregates()) {
+      if (aggregate.oid == oid) return MakeObjectName("pg_catalog", aggregate.name);
+    }
+  } else if (kind == ObjectClass::kOperatorClass) {
+    for (const catalog::OperatorClassEntry& entry : catalog::OperatorClassEntries()) {
+      if (entry.oid == oid) return MakeObjectName("pg_catalog", entry.name);
+    }
+  }
+  for (const FixedObject& object : kFixedObjects) {
+    if (object.kind == kind && object.oid == oid) return MakeObjectName("", object.name);
+  }
+  return std::nullopt;
+}
 
 std::optional<ObjectName> StoredName(const catalog::CatalogSnapshot& catalog, ObjectClass kind,
                                      uint32_t oid) {
   if (kind == ObjectClass::kRelation) {
-    if (const auto table = catalog.FindTableByOid(oid)) {
-      return ObjectName{table->schema, table->name};
-    }
-    if (const auto sequence = catalog.FindSequenceByOid(oid)) {
-      return ObjectName{sequence->schema, sequence->name};
-    }
-    if (const auto index = catalog.FindIndexByOid(oid)) {
-      return ObjectName{index->table->schema, index->table->FindIndex(index->index)->name};
-    }
+    const auto relation = catalog::FindRelationEntry(catalog, oid);
+    if (relation) return MakeObjectName(relation->schema, relation->name);
+  } else if (kind == ObjectClass::kType) {
+    const auto type = catalog::FindTypeEntry(catalog, oid);
+    if (type) return MakeObjectName(type->schema, type->name);
+  } else if (kind == ObjectClass::kCollation) {
+    const auto collation = catalog::FindCollationEntry(catalog, oid);
+    if (collation) return MakeObjectName(collation->schema, collation->name);
   } else if (kind == ObjectClass::kRole) {
     if (const auto role = catalog.FindRoleByOid(oid)) return ObjectName{"", role->name};
   } else if (kind == ObjectClass::kSchema) {
-    if (const auto schema = catalog.FindSchemaByOid(oid)) return ObjectName{"", schema->name};
+    if (const auto* schema = catalog.FindSchemaByOid(oid)) return ObjectName{"", schema->name};
   } else if (kind == ObjectClass::kDatabase) {
-    if (catalog.database().oid == oid) return ObjectName{"", catalog.database().name};
-  } else if (kind == ObjectClass::kType) {
-    if (const sql::TypeInfo* type = sql::FindType(oid)) {
-      return ObjectName{"pg_catalog", std::string(type->name)};
-    }
+    if (const auto database = catalog.FindDatabaseByOid(oid)) return ObjectName{"", database->name};
   }
   return std::nullopt;
 }
@@ -39,39 +80,129 @@ std::optional<ObjectName> StoredName(const catalog::CatalogSnapshot& catalog, Ob
 std::optional<uint32_t> FindInSchema(const catalog::CatalogSnapshot& catalog, ObjectClass kind,
                                      const std::string& schema, const std::string& name) {
   if (kind == ObjectClass::kRelation) {
-    if (const auto table = catalog.FindTable(schema, name)) return table->oid;
-    if (const auto sequence = catalog.FindSequence(schema, name)) return sequence->oid;
-    if (const auto index = catalog.FindIndex(schema, name)) {
-      return index->table->FindIndex(index->index)->oid;
-    }
-  } else if (kind == ObjectClass::kType && schema == "pg_catalog") {
-    if (const sql::TypeInfo* type = sql::FindType(name)) return type->oid;
+    if (const auto found = catalog::FindRelationEntry(catalog, schema, name)) return found->oid;
+  } else if (kind == ObjectClass::kType) {
+    if (const auto found = catalog::FindTypeEntry(catalog, schema, name)) return found->oid;
+  } else if (kind == ObjectClass::kCollation && schema != "pg_catalog") {
+    if (const auto found = catalog.FindCollation(schema, name)) return found->oid;
+  } else if (kind == ObjectClass::kCollation) {
+    if (name == "default") return sql::kDefaultCollationOid;
+    if (const auto found = sql::FindBuiltinCollation(name)) return found->oid;
   }
   return std::nullopt;
+}
+
+// Resolves the name of an object that belongs to no schema.
+std::optional<uint32_t> FindUnqualifiedObject(const catalog::CatalogSnapshot& catalog,
+                                              ObjectClass kind, const std::string& name) {
+  if (kind == ObjectClass::kRole) {
+    if (const auto role = catalog.FindRole(name)) return role->oid;
+  } else if (kind == ObjectClass::kSchema) {
+    if (const auto* schema = catalog.FindSchema(name)) return schema->oid;
+  } else if (kind == ObjectClass::kDatabase) {
+    if (const auto database = catalog.FindDatabase(name)) return database->oid;
+  }
+  for (const FixedObject& object : kFixedObjects) {
+    if (object.kind == kind && object.name == name) return object.oid;
+  }
+  return std::nullopt;
+}
+
+bool IsSchemaObject(ObjectClass kind) {
+  return kind == ObjectClass::kRelation || kind == ObjectClass::kType ||
+         kind == ObjectClass::kCollation;
+}
+
+// Replaces the alias pg_temp by the session's temporary schema, which is on its path if it exists.
+std::string RealSchemaName(sql::SessionContext& session, const std::string& schema) {
+  if (schema != "pg_temp") return schema;
+  for (const std::string& entry : session.SearchPath(true)) {
+    if (entry.starts_with("pg_temp_")) return entry;
+  }
+  return schema;
+}
+
+std::optional<uint32_t> RelationPrivileges(const catalog::RoleAccess& access,
+                                           const catalog::RelationEntry& relation, int column,
+                                           bool grant_option) {
+  if (const catalog::SequenceDescriptor* sequence = relation.sequence) {
+    if (!grant_option) return access.On(*sequence);
+    return access.GrantOptions(catalog::AclKind::kSequence, sequence->acl, sequence->owner);
+  }
+  const catalog::TableDescriptor& table = *relation.table;
+  uint32_t held = grant_option
+                      ? access.GrantOptions(catalog::AclKind::kRelation, table.acl, table.owner)
+                      : access.On(table);
+  if (column == 0) return held;
+  bool exists = column < 0;
+  for (const catalog::ColumnDescriptor& each : catalog::VisibleColumns(table)) {
+    if (column > 0 && table.AttNum(each.id) != column) continue;
+    exists = true;
+    if (!each.acl) continue;
+    held |= grant_option ? access.GrantOptions(catalog::AclKind::kColumn, each.acl, table.owner)
+                         : access.On(table, each);
+  }
+  return exists ? std::optional<uint32_t>(held) : std::nullopt;
+}
+
+std::optional<uint32_t> ObjectPrivileges(const catalog::CatalogSnapshot& catalog,
+                                         const catalog::RoleAccess& access, ObjectClass kind,
+                                         uint32_t oid, bool grant_option) {
+  const auto on = [&](const auto& object, catalog::AclKind acl_kind) {
+    return grant_option ? access.GrantOptions(acl_kind, object.acl, object.owner)
+                        : access.On(object);
+  };
+  if (kind == ObjectClass::kSchema) {
+    if (const auto* schema = catalog.FindSchemaByOid(oid))
+      return on(*schema, catalog::AclKind::kSchema);
+  } else if (kind == ObjectClass::kDatabase) {
+    if (const auto found = catalog.FindDatabaseByOid(oid))
+      return on(*found, catalog::AclKind::kDatabase);
+  } else if (kind == ObjectClass::kType) {
+    if (const auto type = catalog.FindTypeByOid(oid)) return on(*type, catalog::AclKind::kType);
+  }
+  if (!StoredName(catalog, kind, oid) && !BuiltinName(kind, oid)) return std::nullopt;
+  // What remains has no stored privileges: everybody may use and execute it.
+  if (access.superuser()) return UINT32_MAX;
+  return grant_option ? 0 : catalog::kUsagePrivilege | catalog::kExecutePrivilege;
+}
+
+OptionalText OwnedSequenceName(const catalog::CatalogSnapshot& catalog,
+                               const catalog::TableDescriptor& table, int column) {
+  if (table.is_virtual) return std::nullopt;
+  for (const catalog::SequencePtr& sequence : catalog.SequencesOwnedBy(table.id)) {
+    if (table.AttNum(sequence->owned_by_column) != column) continue;
+    return sql::DisplayName({sequence->schema, sequence->name, false});
+  }
+  return std::nullopt;
+}
+
+sql::SqlResult<OptionalText> Present(sql::SqlResult<std::string> text) {
+  if (!text.ok()) return text.status();
+  return OptionalText(std::move(*text));
 }
 
 }  // namespace
 
 std::optional<ObjectName> SnapshotLookup::NameOf(ObjectClass kind, uint32_t oid) {
   std::optional<ObjectName> found = StoredName(*snapshot_(), kind, oid);
-  if (found && !found->schema.empty()) found->visible = Find(kind, {found->name}) == oid;
+  if (!found) return BuiltinName(kind, oid);
+  if (IsSchemaObject(kind)) found->visible = Find(kind, {found->name}) == oid;
   return found;
 }
 
 std::optional<uint32_t> SnapshotLookup::Find(ObjectClass kind,
                                              const std::vector<std::string>& name) {
   const catalog::SnapshotPtr catalog = snapshot_();
-  if (name.size() == 3 && name[0] == catalog->database().name) {
-    return FindInSchema(*catalog, kind, name[1], name[2]);
+  if (name.size() == 2 || (name.size() == 3 && name[0] == catalog->database().name)) {
+    return FindInSchema(*catalog, kind, RealSchemaName(*session_, name[name.size() - 2]),
+                        name.back());
   }
-  if (name.size() == 2) return FindInSchema(*catalog, kind, name[0], name[1]);
   if (name.size() != 1) return std::nullopt;
-  if (kind == ObjectClass::kRole) {
-    if (const auto role = catalog->FindRole(name[0])) return role->oid;
-  } else if (kind == ObjectClass::kSchema) {
-    if (const auto schema = catalog->FindSchema(name[0])) return schema->oid;
-  } else if (kind == ObjectClass::kDatabase) {
-    if (catalog->database().name == name[0]) return catalog->database().oid;
+  if (!IsSchemaObject(kind)) {
+    const bool schema = kind == ObjectClass::kSchema;
+    return FindUnqualifiedObject(*catalog, kind,
+                                 schema ? RealSchemaName(*session_, name[0]) : name[0]);
   }
   for (const std::string& schema : session_->SearchPath(true)) {
     if (const auto oid = FindInSchema(*catalog, kind, schema, name[0])) return oid;
@@ -79,37 +210,110 @@ std::optional<uint32_t> SnapshotLookup::Find(ObjectClass kind,
   return std::nullopt;
 }
 
-sql::SqlResult<std::optional<std::string>> SnapshotLookup::Definition(sql::DefinitionKind kind,
-                                                                      uint32_t oid, int column,
-                                                                      bool pretty) {
-  const catalog::SnapshotPtr catalog = snapshot_();
-  std::optional<std::string> text;
-  if (kind == sql::DefinitionKind::kIndex) {
-    if (const auto index = catalog->FindIndexByOid(oid)) {
-      text =
-          catalog::IndexDefinition(*index->table, *index->table->FindIndex(index->index), column);
+uint32_t SnapshotLookup::ConstraintOwner(const catalog::CatalogSnapshot& catalog,
+                                         uint32_t constraint) {
+  if (constraints_of_ != catalog.number()) {
+    constraints_of_ = catalog.number();
+    constraint_owners_.clear();
+    for (const auto& [id, table] : catalog.tables()) {
+      for (const auto& each : table->constraints) constraint_owners_[each.oid] = table->oid;
     }
-  } else if (kind == sql::DefinitionKind::kConstraint) {
-    for (const auto& [id, table] : catalog->tables()) {
-      for (const catalog::ConstraintDescriptor& constraint : table->constraints) {
-        if (constraint.oid != oid) continue;
-        text = catalog::ConstraintDefinition(*catalog, *table, constraint, pretty);
-      }
+    for (const auto& [oid, domain] : catalog.types()) {
+      for (const catalog::DomainCheck& check : domain->checks) constraint_owners_[check.oid] = oid;
     }
   }
-  return text;
+  const auto it = constraint_owners_.find(constraint);
+  return it == constraint_owners_.end() ? 0 : it->second;
 }
 
-sql::SqlResult<std::optional<std::string>> SnapshotLookup::Expression(std::string_view tree,
-                                                                      uint32_t relation,
-                                                                      bool pretty) {
-  return std::optional<std::string>(tree);
+sql::SqlResult<OptionalText> SnapshotLookup::ConstraintText(uint32_t oid, bool pretty) {
+  const catalog::SnapshotPtr catalog = snapshot_();
+  const Definitions definitions(session_, catalog, pretty);
+  const uint32_t owner = ConstraintOwner(*catalog, oid);
+  if (const catalog::TablePtr table = catalog->FindTableByOid(owner)) {
+    for (const catalog::ConstraintDescriptor& constraint : table->constraints) {
+      if (constraint.oid == oid) return Present(definitions.Constraint(*table, constraint));
+    }
+  } else if (const catalog::TypePtr domain = catalog->FindTypeByOid(owner)) {
+    for (const catalog::DomainCheck& check : domain->checks) {
+      if (check.oid == oid) return Present(definitions.DomainCheck(*domain, check));
+    }
+  }
+  return OptionalText();
+}
+
+sql::SqlResult<OptionalText> SnapshotLookup::Definition(sql::DefinitionKind kind, uint32_t oid,
+                                                        int column, bool pretty) {
+  if (kind == sql::DefinitionKind::kConstraint) return ConstraintText(oid, pretty);
+  const catalog::SnapshotPtr catalog = snapshot_();
+  if (kind == sql::DefinitionKind::kRule) {
+    for (const auto& [id, view] : catalog->tables()) {
+      if (oid == 0 || view->view.rule_oid != oid) continue;
+      SQL_ASSIGN_OR_RETURN(const std::string query, PrintView(session_, catalog, *view, pretty));
+      return OptionalText("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO " +
+                          sql::DisplayName({view->schema, view->name, false}) + " DO INSTEAD " +
+                          query);
+    }
+    return OptionalText();
+  }
+  const auto relation = catalog::FindRelationEntry(*catalog, oid);
+  if (!relation || relation->table == nullptr) return OptionalText();
+  const catalog::TableDescriptor& table = *relation->table;
+  if (relation->index != nullptr) {
+    if (kind != sql::DefinitionKind::kIndex) return OptionalText();
+    return Present(Definitions(session_, catalog, pretty).Index(table, *relation->index, column));
+  }
+  if (kind == sql::DefinitionKind::kOwnedSequence)
+    return OwnedSequenceName(*catalog, table, column);
+  if (kind != sql::DefinitionKind::kView || table.view.sql.empty()) return OptionalText();
+  return Present(PrintView(session_, catalog, table, pretty));
+}
+
+sql::SqlResult<OptionalText> SnapshotLookup::Expression(std::string_view tree, uint32_t relation,
+                                                        bool pretty) {
+  const catalog::SnapshotPtr catalog = snapshot_();
+  const catalog::TablePtr table = catalog->FindTableByOid(relation);
+  if (table == nullptr && relation != 0) return OptionalText();
+  return Present(Definitions(session_, catalog, pretty).Expression(tree, table.get()));
+}
+
+sql::SqlResult<std::vector<sql::ObjectAddress>> SnapshotLookup::References(std::string_view tree,
+                                                                           uint32_t relation) {
+  const catalog::SnapshotPtr catalog = snapshot_();
+  return Definitions(session_, catalog, false)
+      .References(tree, catalog->FindTableByOid(relation).get());
+}
+
+std::optional<int64_t> SnapshotLookup::DatabaseBytes(uint32_t oid) {
+  constexpr int64_t kPageBytes = 8192;
+  const catalog::SnapshotPtr catalog = snapshot_()->ForDatabase(oid);
+  if (!catalog->database_exists()) return std::nullopt;
+  int64_t pages = 0;
+  for (const auto& [id, table] : catalog->tables()) {
+    pages += catalog::EstimateRelation(*catalog, catalog::EntryOf(*table)).pages;
+    for (const catalog::IndexDescriptor* index : catalog::VisibleIndexes(*table)) {
+      pages += catalog::EstimateRelation(*catalog, catalog::EntryOf(*table, index)).pages;
+    }
+  }
+  return pages * kPageBytes;
 }
 
 std::optional<bool> SnapshotLookup::HasPrivilege(uint32_t role, ObjectClass kind, uint32_t oid,
                                                  int column, char privilege, bool grant_option) {
-  if (!NameOf(kind, oid)) return std::nullopt;
-  return true;
+  const catalog::SnapshotPtr catalog = snapshot_();
+  const catalog::RoleAccess access(*catalog, role);
+  if (kind == ObjectClass::kRole) {
+    if (grant_option) return access.IsAdminOf(oid);
+    return privilege == 'm' ? access.IsMemberOf(oid) : access.HasPrivilegesOf(oid);
+  }
+  std::optional<uint32_t> held;
+  if (kind != ObjectClass::kRelation) {
+    held = ObjectPrivileges(*catalog, access, kind, oid, grant_option);
+  } else if (const auto relation = catalog::FindRelationEntry(*catalog, oid)) {
+    held = RelationPrivileges(access, *relation, column, grant_option);
+  }
+  if (!held) return std::nullopt;
+  return (*held & sql::PrivilegeMask({&privilege, 1})) != 0;
 }
 
 sql::SqlResult<std::vector<sql::CatalogLookup::TextRow>> SnapshotLookup::Select(
@@ -132,7 +336,7 @@ sql::SqlResult<std::vector<sql::CatalogLookup::TextRow>> SnapshotLookup::Select(
       const size_t at = position(column);
       texts.emplace_back();
       if (row[at].is_null()) continue;
-      texts.back() = sql::ToText({table->columns[at].type_oid, -1}, row[at]);
+      texts.back() = sql::ToText(sql::Type{table->columns[at].type_oid}, row[at]);
     }
   }
   return out;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <utility>
 
 #include "common/sql/catalog_lookup.h"
@@ -28,6 +29,9 @@ class SnapshotLookup final : public sql::CatalogLookup {
                                                         int column, bool pretty) override;
   sql::SqlResult<std::optional<std::string>> Expression(std::string_view tree, uint32_t relation,
                                                         bool pretty) override;
+  sql::SqlResult<std::vector<sql::ObjectAddress>> References(std::string_view tree,
+                                                             uint32_t relation) override;
+  std::optional<int64_t> DatabaseBytes(uint32_t oid) override;
   std::optional<bool> HasPrivilege(uint32_t role, sql::ObjectClass kind, uint32_t oid, int column,
                                    char privilege, bool grant_option) override;
   sql::SqlResult<std::vector<TextRow>> Select(
@@ -35,8 +39,15 @@ class SnapshotLookup final : public sql::CatalogLookup {
       const std::vector<std::string_view>& columns) override;
 
  private:
+  // Returns the OID of the table or domain that has the constraint; 0 if there is none.
+  uint32_t ConstraintOwner(const catalog::CatalogSnapshot& catalog, uint32_t constraint);
+  sql::SqlResult<std::optional<std::string>> ConstraintText(uint32_t oid, bool pretty);
+
   sql::SessionContext* const session_;
   const std::function<catalog::SnapshotPtr()> snapshot_;
+  // The snapshot has no index of constraints, and pg_dump asks for each of them.
+  uint64_t constraints_of_ = 0;  // the number of the snapshot
+  std::map<uint32_t, uint32_t> constraint_owners_;
 };
 
 }  // namespace borealis::binder

@@ -1,7 +1,6 @@
-// pg_catalog and information_schema: tables whose rows are computed from a CatalogSnapshot. Column
-// names, types and OIDs are PostgreSQL 15's; only columns that clients ask for are there
-// (docs/design/catalog.md lists the tables). CatalogSnapshot::FindTable finds their descriptors,
-// with is_virtual set.
+// pg_catalog and information_schema: tables whose rows are computed from a CatalogSnapshot. Tables,
+// columns and OIDs are PostgreSQL 15's (docs/design/system-catalogs.md). CatalogSnapshot::FindTable
+// finds their descriptors, with is_virtual set.
 #pragma once
 
 #include <functional>
@@ -86,7 +85,7 @@ TablePtr FindVirtualTable(std::string_view schema, std::string_view name);
 TablePtr FindVirtualTable(Oid oid);
 const std::vector<TablePtr>& VirtualTables();
 
-// All rows, values in the order of the descriptor's columns. Requires table.is_virtual.
+// Returns all rows, or none if they cannot be read. Requires table.is_virtual.
 std::vector<sql::Row> VirtualRows(const TableDescriptor& table, const VirtualContext& context);
 
 // Rates a column as the key of a look-up: 0 if it cannot be one, and higher is more selective.
@@ -118,15 +117,7 @@ class VirtualTableReader {
   std::map<size_t, Index> indexes_;  // by column
 };
 
-// ---- definitions as pg_get_* show them
-// "CREATE UNIQUE INDEX t_pkey ON public.t USING btree (id)"; column > 0: that column's name only.
-std::string IndexDefinition(const TableDescriptor& table, const IndexDescriptor& index,
-                            int column = 0);
-// "PRIMARY KEY (id)", "FOREIGN KEY (a) REFERENCES p(id)", "CHECK ((a > 0))"; pretty:
-// "CHECK (a > 0)".
-std::string ConstraintDefinition(const CatalogSnapshot& catalog, const TableDescriptor& table,
-                                 const ConstraintDescriptor& constraint, bool pretty = false);
-// The name as SQL: in double quotes unless it is plain lower case.
+// Returns sql::QuoteIdentifier(name).
 std::string QuoteIdentifier(std::string_view name);
 
 }  // namespace borealis::catalog

@@ -1,0 +1,96 @@
+// The sizes of relations, and the spelling of sizes. A relation's size is an estimate: the pages
+// that pg_class reports from its last statistics.
+#include <cstdlib>
+
+#include "common/sql/system/function_support.h"
+
+namespace borealis::sql::sysinfo {
+namespace {
+
+constexpr int64_t kPageBytes = 8192;
+constexpr std::string_view kSizeUnits[] = {"bytes", "kB", "MB", "GB", "TB", "PB"};
+
+// Sums the sizes of the relations whose `column` of pg_class is `key`; empty if there are none.
+SqlResult<std::optional<int64_t>> ClassBytes(CatalogLookup& catalog, std::string_view column,
+                                             uint32_t key) {
+  SQL_ASSIGN_OR_RETURN(const auto rows, catalog.Select("pg_class", column, key, {"relpages"}));
+  std::optional<int64_t> bytes;
+  for (const CatalogLookup::TextRow& row : rows) {
+    bytes = bytes.value_or(0) + std::stoll(row[0].value_or("0")) * kPageBytes;
+  }
+  return bytes;
+}
+
+template <bool kOwn, bool kIndexes>
+SqlStatus RelationSize(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  SQL_CATALOG_OR_RETURN(catalog);
+  SQL_ASSIGN_OR_RETURN(const auto own, ClassBytes(*catalog, "oid", OidOf(a[0])));
+  if (!own) return {};
+  const std::string_view fork = n > 1 ? a[1].string_value() : "main";
+  if (fork == "fsm" || fork == "vm" || fork == "init") return ReturnInt(0, out);
+  if (fork != "main") {
+    return SqlStatus("22023", "invalid fork name")
+        .WithHint(R"(Valid fork names are "main", "fsm", "vm", and "init".)");
+  }
+  int64_t bytes = kOwn ? *own : 0;
+  if (!kIndexes) return ReturnInt(bytes, out);
+  SQL_ASSIGN_OR_RETURN(const auto indexes,
+                       catalog->Select("pg_index", "indrelid", OidOf(a[0]), {"indexrelid"}));
+  for (const CatalogLookup::TextRow& row : indexes) {
+    const auto index = static_cast<uint32_t>(std::stoul(row[0].value_or("0")));
+    SQL_ASSIGN_OR_RETURN(const auto more, ClassBytes(*catalog, "oid", index));
+    bytes += more.value_or(0);
+  }
+  return ReturnInt(bytes, out);
+}
+
+SqlStatus DatabaseSize(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  SQL_CATALOG_OR_RETURN(catalog);
+  if (a[0].kind() == DatumKind::kInt) return ReturnInt(catalog->DatabaseBytes(OidOf(a[0])), out);
+  const std::string name(a[0].string_value());
+  const auto database = catalog->Find(ObjectClass::kDatabase, {name});
+  if (!database) return {"3D000", "database \"" + name + "\" does not exist"};
+  return ReturnInt(catalog->DatabaseBytes(*database), out);
+}
+
+// Moves to the next unit from 10240 on, and rounds halves away from zero.
+std::string PrettySize(int64_t bytes) {
+  constexpr int64_t kLimit = int64_t{10} * 1024;
+  if (bytes > -kLimit && bytes < kLimit) return std::to_string(bytes) + " bytes";
+  int64_t halves = bytes / 512;
+  size_t unit = 1;
+  for (; unit + 1 < std::size(kSizeUnits) && std::abs(halves) >= 2 * kLimit - 1; ++unit) {
+    halves /= 1024;
+  }
+  return std::to_string((halves + (halves < 0 ? -1 : 1)) / 2) + " " + std::string(kSizeUnits[unit]);
+}
+
+SqlStatus SizePretty(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  if (a[0].kind() == DatumKind::kInt) return ReturnText(PrettySize(a[0].int_value()), out);
+  const std::string text = ToText(Type{oid::kNumeric}, a[0]);
+  SQL_ASSIGN_OR_RETURN(const Datum whole,
+                       TextInput(Type{oid::kInt8}, text.substr(0, text.find('.'))));
+  const std::string pretty = PrettySize(whole.int_value());
+  return ReturnText(pretty.ends_with("bytes") ? text + " bytes" : pretty, out);
+}
+
+}  // namespace
+}  // namespace borealis::sql::sysinfo
+
+namespace borealis::sql {
+
+void RegisterSizeFunctions(RegistryBuilder* b) {
+  using namespace oid;
+  using sysinfo::RelationSize;
+  b->Volatile("pg_relation_size", {kRegclass, kText}, kInt8, RelationSize<true, false>).defaults =
+      1;
+  b->Volatile("pg_table_size", {kRegclass}, kInt8, RelationSize<true, false>);
+  b->Volatile("pg_indexes_size", {kRegclass}, kInt8, RelationSize<false, true>);
+  b->Volatile("pg_total_relation_size", {kRegclass}, kInt8, RelationSize<true, true>);
+  b->Volatile("pg_database_size", {kOid}, kInt8, sysinfo::DatabaseSize);
+  b->Volatile("pg_database_size", {kName}, kInt8, sysinfo::DatabaseSize);
+  b->Add("pg_size_pretty", {kInt8}, kText, sysinfo::SizePretty);
+  b->Add("pg_size_pretty", {kNumeric}, kText, sysinfo::SizePretty);
+}
+
+}  // namespace borealis::sql

@@ -1,0 +1,88 @@
+-- One of each kind of object, for test_pg_dump and test_describe. The psql variables owner and
+-- reader name two roles.
+CREATE SCHEMA shop AUTHORIZATION :owner;
+CREATE SCHEMA "Odd Name";
+COMMENT ON SCHEMA shop IS 'What is sold';
+
+CREATE TYPE shop.mood AS ENUM ('sad', 'ok', 'it''s great');
+ALTER TYPE shop.mood ADD VALUE 'meh' BEFORE 'ok';
+CREATE DOMAIN shop.price AS numeric(10,2) DEFAULT 0 NOT NULL CHECK (VALUE >= 0);
+CREATE DOMAIN code AS varchar(8) CONSTRAINT code_shape CHECK (VALUE ~ '^[A-Z]+$');
+CREATE TYPE pair AS (x integer, label text);
+COMMENT ON TYPE shop.mood IS 'How a customer feels';
+
+CREATE SEQUENCE z_ticket AS integer START 100 INCREMENT 5 MAXVALUE 100000 CYCLE;
+
+CREATE TABLE shop.customer (
+    id serial PRIMARY KEY,
+    gone integer,
+    email varchar(80) NOT NULL UNIQUE,
+    name text COLLATE "C" DEFAULT 'anonymous',
+    status varchar(10) DEFAULT 'new' CHECK (status IN ('new', 'old')),
+    mood shop.mood DEFAULT 'ok',
+    tags text[] DEFAULT '{}',
+    profile jsonb DEFAULT '{"a": 1}',
+    token uuid,
+    born date DEFAULT CURRENT_DATE,
+    seen timestamptz(3) DEFAULT now(),
+    active boolean DEFAULT true NOT NULL
+);
+ALTER TABLE shop.customer DROP COLUMN gone;
+ALTER TABLE shop.customer OWNER TO :owner;
+COMMENT ON TABLE shop.customer IS 'People';
+COMMENT ON COLUMN shop.customer.email IS 'Where to write';
+
+CREATE TABLE orders (
+    id bigint GENERATED ALWAYS AS IDENTITY (START WITH 10) PRIMARY KEY,
+    customer integer NOT NULL REFERENCES shop.customer ON DELETE CASCADE
+        DEFERRABLE INITIALLY DEFERRED,
+    ticket integer DEFAULT nextval('z_ticket'),
+    code code,
+    price shop.price,
+    quantity smallint DEFAULT 1,
+    total numeric GENERATED ALWAYS AS (price * quantity) STORED,
+    place pair,
+    wait interval day to second DEFAULT '1 day',
+    blob bytea,
+    CONSTRAINT sane CHECK (quantity BETWEEN 1 AND 99 OR price IS NULL),
+    CONSTRAINT one_ticket UNIQUE (ticket, customer)
+) WITH (fillfactor = 80);
+COMMENT ON CONSTRAINT sane ON orders IS 'No bulk orders';
+
+CREATE TABLE "Odd Name"."Select" ("from" integer, "A b" char(3) DEFAULT 'x', parent bigint);
+CREATE UNLOGGED TABLE scratch (n double precision DEFAULT -1.5);
+ALTER TABLE "Odd Name"."Select" ADD FOREIGN KEY (parent) REFERENCES orders MATCH FULL
+    ON UPDATE SET NULL NOT VALID;
+
+CREATE UNIQUE INDEX customer_lower ON shop.customer (lower(email));
+CREATE INDEX customer_like ON shop.customer (email varchar_pattern_ops);
+CREATE INDEX orders_open ON orders (customer DESC NULLS LAST, (quantity + 1)) INCLUDE (ticket)
+    WHERE quantity > 1 AND code IS NOT NULL;
+COMMENT ON INDEX orders_open IS 'For the open orders page';
+
+INSERT INTO shop.customer (email, name, mood, tags, token, born, seen) VALUES
+    ('a@example.org', E'tab\there', 'it''s great', '{x,"y z",NULL}',
+     'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', '1999-12-31', '2020-02-29 12:00:00.5+02'),
+    ('b@example.org', 'Zoë', DEFAULT, DEFAULT, NULL, NULL, NULL);
+INSERT INTO orders (customer, code, price, quantity, place, blob) VALUES
+    (1, 'AB', 9.99, 3, ROW(1, 'top, left'), '\x00ff'), (2, NULL, 5, 1, NULL, NULL);
+INSERT INTO "Odd Name"."Select" VALUES (1, DEFAULT, 10);
+-- A writer reserves ranges of a sequence; setval makes its state the same on both servers.
+SELECT setval('shop.customer_id_seq', 2), setval('orders_id_seq', 11), setval('z_ticket', 105);
+
+CREATE VIEW shop.spending AS
+    SELECT c.email, count(*) AS orders, sum(o.total) AS total
+    FROM shop.customer c JOIN orders o ON o.customer = c.id
+    WHERE c.mood <> 'sad' AND c.status = 'new'
+    GROUP BY c.email HAVING count(*) > 0;
+CREATE VIEW big_spenders AS SELECT * FROM shop.spending WHERE total > 10 ORDER BY email LIMIT 10;
+CREATE MATERIALIZED VIEW order_sizes AS SELECT quantity, count(*) AS n FROM orders GROUP BY 1;
+CREATE UNIQUE INDEX order_sizes_key ON order_sizes (quantity);
+COMMENT ON VIEW big_spenders IS 'Worth a letter';
+
+GRANT USAGE ON SCHEMA shop TO :reader;
+GRANT SELECT, INSERT ON orders TO :reader WITH GRANT OPTION;
+GRANT SELECT (email), UPDATE (name) ON shop.customer TO :reader;
+GRANT SELECT ON big_spenders TO PUBLIC;
+GRANT USAGE ON SEQUENCE z_ticket TO :reader;
+ALTER DEFAULT PRIVILEGES FOR ROLE :owner IN SCHEMA shop GRANT SELECT ON TABLES TO :reader;

@@ -1,0 +1,21 @@
+// Prints the query of a view as pg_get_viewdef does.
+#pragma once
+
+#include <string>
+
+#include "common/sql/error.h"
+#include "writer-node/catalog/snapshot.h"
+
+namespace borealis::sql {
+class SessionContext;
+}  // namespace borealis::sql
+
+namespace borealis::binder {
+
+// Returns the query with the present names of its objects, qualified where the session's search
+// path requires it. Requires a view or materialized view, and session->Catalog().
+sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
+                                      const catalog::SnapshotPtr& catalog,
+                                      const catalog::TableDescriptor& view, bool pretty);
+
+}  // namespace borealis::binder

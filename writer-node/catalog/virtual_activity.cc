@@ -1,0 +1,143 @@
+// The views of the running server: settings, sessions, time zones and statistics.
+#include "common/sql/datetime/time_zone.h"
+#include "common/sql/io.h"
+#include "writer-node/catalog/virtual_schema.h"
+
+namespace borealis::catalog {
+namespace {
+
+void PgSettings(RowMaker& rows) {
+  if (!rows.context().settings) return;
+  for (const SettingRow& setting : rows.context().settings()) {
+    rows.Add().Str("name", setting.name).Str("setting", setting.value);
+    rows.Str("category", setting.category).Str("short_desc", setting.description);
+    rows.Str("context", setting.context).Str("vartype", setting.type);
+    rows.Str("source", setting.value == setting.default_value ? "default" : "session");
+    rows.Str("boot_val", setting.default_value).Str("reset_val", setting.reset_value);
+    rows.NonEmpty("unit", setting.unit).Strings("enumvals", setting.choices);
+    rows.NonEmpty("min_val", setting.min_value).NonEmpty("max_val", setting.max_value);
+    rows.Bool("pending_restart", false);
+  }
+}
+
+const std::string& DatabaseOf(const RowMaker& rows, const ActivityRow& session) {
+  return session.database.empty() ? rows.catalog().database().name : session.database;
+}
+
+void PgStatActivity(RowMaker& rows) {
+  if (!rows.context().activity) return;
+  for (const ActivityRow& session : rows.context().activity()) {
+    const std::string& database = DatabaseOf(rows, session);
+    rows.Add().Str("datname", database).Int("pid", session.pid).Str("usename", session.user);
+    if (const auto found = rows.catalog().FindDatabase(database)) rows.Int("datid", found->oid);
+    if (const auto role = rows.catalog().FindRole(session.user)) rows.Int("usesysid", role->oid);
+    rows.Str("application_name", session.application).Str("query", session.query);
+    rows.Str("backend_type", "client backend").NonEmpty("state", session.state);
+    rows.Int("backend_start", session.started).Int("xact_start", session.transaction_started);
+    rows.Int("query_start", session.query_started).Int("state_change", session.state_changed);
+    const auto address = sql::TextInput(sql::Type{sql::oid::kInet}, session.client_address);
+    if (address.ok()) rows.Set("client_addr", *address).Int("client_port", session.client_port);
+  }
+}
+
+void PgStatDatabase(RowMaker& rows) {
+  std::map<std::string, int64_t> sessions;
+  if (rows.context().activity) {
+    for (const ActivityRow& row : rows.context().activity()) ++sessions[DatabaseOf(rows, row)];
+  }
+  for (const auto& [oid, database] : rows.catalog().databases()) {
+    rows.Add().Int("datid", oid).Str("datname", database->name).ZeroCounters();
+    rows.Int("numbackends", sessions[database->name]);
+  }
+}
+
+void PgPreparedStatements(RowMaker& rows) {
+  if (!rows.context().prepared) return;
+  for (const PreparedRow& prepared : rows.context().prepared()) {
+    rows.Add().Str("name", prepared.name).Str("statement", prepared.statement).ZeroCounters();
+    rows.Int("prepare_time", prepared.prepared).Bool("from_sql", prepared.from_sql);
+    rows.Set("parameter_types", sql::Datum::Array(sql::oid::kRegtype, {}));
+    rows.Ints("parameter_types",
+              {prepared.parameter_types.begin(), prepared.parameter_types.end()});
+  }
+}
+
+void PgCursors(RowMaker& rows) {
+  if (!rows.context().cursors) return;
+  for (const CursorRow& cursor : rows.context().cursors()) {
+    rows.Add().Str("name", cursor.name).Str("statement", cursor.statement);
+    rows.Bool("is_holdable", cursor.holdable).Bool("is_binary", cursor.binary);
+    rows.Bool("is_scrollable", cursor.scrollable).Int("creation_time", cursor.created);
+  }
+}
+
+// Serves pg_timezone_names and pg_timezone_abbrevs.
+void PgTimezones(RowMaker& rows) {
+  const bool named = rows.Has("name");
+  for (const sql::TimeZoneRow& zone :
+       named ? sql::TimeZoneNameRows(rows.Now()) : sql::TimeZoneAbbreviationRows(rows.Now())) {
+    rows.Add().Str("abbrev", zone.abbreviation).Bool("is_dst", zone.is_dst);
+    rows.Set("utc_offset", sql::IntervalDatum({zone.offset * sql::kMicrosPerSecond}));
+    if (named) rows.Str("name", zone.name);
+  }
+}
+
+// Serves the views pg_stat[io]_{all,sys,user}_{tables,indexes,sequences}. No access is counted, as
+// in PostgreSQL with track_counts off.
+void PgRelationStatistics(RowMaker& rows) {
+  const std::string& view = rows.table_name();
+  const std::string_view kinds =
+      view.ends_with("tables") ? "rm" : (view.ends_with("indexes") ? "i" : "S");
+  const bool system = view.find("_user_") == std::string::npos;
+  const bool user = view.find("_sys_") == std::string::npos;
+  ForEachRelation(rows, "", "", [&](const RelationEntry& relation) {
+    if (kinds.find(relation.kind) == std::string_view::npos) return;
+    if (!(relation.oid < kFirstUserOid ? system : user)) return;
+    rows.Add().Str("schemaname", relation.schema).ZeroCounters();
+    if (relation.index != nullptr) {
+      rows.Int("relid", relation.table->oid).Str("relname", relation.table->name);
+      rows.Int("indexrelid", relation.oid).Str("indexrelname", relation.name);
+      return;
+    }
+    rows.Int("relid", relation.oid).Str("relname", relation.name);
+    const double live = EstimateRelation(rows.catalog(), relation).rows;
+    if (rows.Has("n_live_tup") && live > 0) rows.Int("n_live_tup", static_cast<int64_t>(live));
+  });
+}
+
+// Serves the views for which no rows would be a wrong answer.
+void Unavailable(RowMaker& rows) {
+  rows.Fail(sql::FeatureNotSupported("view " + rows.table_name()));
+}
+
+}  // namespace
+
+std::vector<VirtualSource> ActivitySources() {
+  std::vector<VirtualSource> sources = {
+      {"pg_settings", PgSettings},
+      {"pg_stat_activity", PgStatActivity},
+      {"pg_stat_database", PgStatDatabase},
+      {"pg_prepared_statements", PgPreparedStatements},
+      {"pg_cursors", PgCursors},
+      {"pg_timezone_names", PgTimezones},
+      {"pg_timezone_abbrevs", PgTimezones},
+  };
+  for (const char* name :
+       {"pg_stat_all_tables", "pg_stat_sys_tables", "pg_stat_user_tables", "pg_stat_all_indexes",
+        "pg_stat_user_indexes", "pg_stat_xact_all_tables", "pg_stat_xact_sys_tables",
+        "pg_stat_xact_user_tables", "pg_statio_all_tables", "pg_statio_sys_tables",
+        "pg_statio_user_tables", "pg_statio_all_indexes", "pg_statio_user_indexes",
+        "pg_statio_all_sequences", "pg_statio_user_sequences"}) {
+    sources.push_back({name, PgRelationStatistics});
+  }
+  for (const char* name :
+       {"pg_locks", "pg_stat_ssl", "pg_stat_gssapi", "pg_stats", "pg_statistic", "pg_config",
+        "pg_hba_file_rules", "pg_backend_memory_contexts", "pg_shmem_allocations",
+        "pg_stat_archiver", "pg_stat_bgwriter", "pg_stat_wal", "pg_stat_slru", "sql_features",
+        "sql_implementation_info", "sql_parts", "sql_sizing", "data_type_privileges"}) {
+    sources.push_back({name, Unavailable});
+  }
+  return sources;
+}
+
+}  // namespace borealis::catalog
