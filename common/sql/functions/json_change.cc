@@ -148,6 +148,7 @@ void RegisterJsonChanges(RegistryBuilder* b) {
       "jsonb_pretty", {kJsonb}, kText, SQL_BODY {
         std::string text;
         JsonbOf(a[0]).AppendText(&text, true);
+        if (text.size() > kJsonBytesMax) return JsonTooLarge();
         *out = Datum::String(text);
         return {};
       });

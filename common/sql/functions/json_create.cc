@@ -54,13 +54,9 @@ class JsonResultBuilder {
   std::string text_;
 };
 
-Type VariadicType(const CallInfo& call, size_t i) {
-  return call.variadic_array ? ElementType(call.args[0]->type) : call.args[i]->type;
-}
-
 SqlStatus JsonBuildArray(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   JsonResultBuilder builder(call, JsonKind::kArray);
-  for (size_t i = 0; i < n; ++i) SQL_RETURN_IF_ERROR(builder.AddValue(VariadicType(call, i), a[i]));
+  for (size_t i = 0; i < n; ++i) SQL_RETURN_IF_ERROR(builder.AddValue(call.args[i]->type, a[i]));
   return builder.Finish(out);
 }
 
@@ -77,8 +73,8 @@ SqlStatus JsonBuildObject(CallInfo& call, const Datum* a, size_t n, Datum* out) 
       if (call.function.result == oid::kJsonb) return {"22023", which + ": key must not be null"};
       return SqlStatus("22023", which + " cannot be null").WithHint("Object keys should be text.");
     }
-    SQL_RETURN_IF_ERROR(builder.AddKey(VariadicType(call, i), a[i]));
-    SQL_RETURN_IF_ERROR(builder.AddValue(VariadicType(call, i + 1), a[i + 1]));
+    SQL_RETURN_IF_ERROR(builder.AddKey(call.args[i]->type, a[i]));
+    SQL_RETURN_IF_ERROR(builder.AddValue(call.args[i + 1]->type, a[i + 1]));
   }
   return builder.Finish(out);
 }

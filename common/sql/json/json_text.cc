@@ -237,10 +237,12 @@ class JsonParser {
       SQL_ASSIGN_OR_RETURN(const Numeric number, Numeric::Parse(lexer_.token()));
       *out = JsonbNumber(number);
     }
-    return lexer_.Advance();
+    scalar_bytes_ += out->size();
+    return scalar_bytes_ > kJsonBytesMax ? JsonTooLarge() : lexer_.Advance();
   }
 
   JsonLexer lexer_;
+  size_t scalar_bytes_ = 0;  // checked as it grows: 1e100000 is far longer than its text
 };
 
 }  // namespace

@@ -68,10 +68,6 @@ SqlStatus AppendJsonRecord(const Type& type, const Datum& record, const IoContex
   return {};
 }
 
-SqlStatus JsonTooLong() {
-  return {"54000", "JSON text exceeds the maximum of " + std::to_string(kJsonBytesMax) + " bytes"};
-}
-
 }  // namespace
 
 JsonValue JsonValue::Of(TypeOid type, const Datum& value) {
@@ -157,7 +153,7 @@ JsonSteps StepsOfArray(const Datum& text_array) {
 
 SqlStatus AppendAsJson(const Type& type, const Datum& value, const IoContext& io, std::string* out,
                        bool pretty) {
-  if (out->size() > kJsonBytesMax) return JsonTooLong();
+  if (out->size() > kJsonBytesMax) return JsonTooLarge();
   const Type& base = BaseType(type);
   if (value.is_null()) {
     out->append("null");
@@ -198,7 +194,7 @@ SqlResult<std::string> ToJsonKey(const Type& type, const Datum& value, const IoC
 }
 
 SqlResult<Datum> MakeJsonDatum(std::string_view text) {
-  if (text.size() > kJsonBytesMax) return JsonTooLong();
+  if (text.size() > kJsonBytesMax) return JsonTooLarge();
   // Every json value must be readable again. Only text with that many brackets can be too deep.
   const auto opens = [](char c) { return c == '[' || c == '{'; };
   if (std::count_if(text.begin(), text.end(), opens) > kJsonDepthMax) {

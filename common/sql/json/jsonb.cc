@@ -40,6 +40,7 @@ void AppendValueText(Jsonb value, int indent, std::string* out) {
   const bool pretty = indent >= 0;
   out->push_back(value.is_array() ? '[' : '{');
   for (size_t i = 0; i < value.size(); ++i) {
+    if (pretty && out->size() > kJsonBytesMax) return;
     if (i > 0) out->append(pretty ? "," : ", ");
     if (pretty) out->append("\n").append(4 * static_cast<size_t>(indent + 1), ' ');
     if (value.is_object()) {
@@ -136,6 +137,10 @@ std::string_view JsonKindName(JsonKind kind) {
 SqlStatus JsonTooDeep() {
   return SqlStatus("54001", "stack depth limit exceeded")
       .WithDetail("JSON values may be nested " + std::to_string(kJsonDepthMax) + " levels deep.");
+}
+
+SqlStatus JsonTooLarge() {
+  return {"54000", "JSON value exceeds the maximum of " + std::to_string(kJsonBytesMax) + " bytes"};
 }
 
 Jsonb::Jsonb(ByteView bytes) : bytes_(bytes.empty() ? ByteView("\0", 1) : bytes) {
@@ -276,10 +281,7 @@ SqlResult<Bytes> JsonbBuilder::Finish() const {
     if (!object_ || i % 2 == 1) depth = std::max(depth, Jsonb(items[i]).depth() + 1);
   }
   if (depth > kJsonDepthMax) return JsonTooDeep();
-  if (total > kJsonBytesMax) {
-    return SqlStatus("54000", "total size of jsonb elements exceeds the maximum of " +
-                                  std::to_string(kJsonBytesMax) + " bytes");
-  }
+  if (total > kJsonBytesMax) return JsonTooLarge();
   // Each value takes at least a byte, so the count is no wider than the offsets.
   const size_t width = total <= UINT8_MAX ? 1 : total <= UINT16_MAX ? 2 : 4;
   Bytes out;

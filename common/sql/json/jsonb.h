@@ -23,6 +23,7 @@ inline constexpr size_t kJsonBytesMax = 256u << 20;
 // Returns "null", "string", "number", "boolean", "array" or "object".
 std::string_view JsonKindName(JsonKind kind);
 SqlStatus JsonTooDeep();  // 54001
+SqlStatus JsonTooLarge();  // 54000
 
 // A view of one encoded value, which must outlive it. Each part of a container is itself an encoded
 // value. Damaged bytes read as some value, never out of bounds.
@@ -55,7 +56,8 @@ class Jsonb {
   // Returns an element, counted from the end if negative; none if absent or this is no array.
   std::optional<Jsonb> At(int64_t index) const;
 
-  // Appends the text form: on one line, or indented as by jsonb_pretty.
+  // Appends the text form: on one line, or indented as by jsonb_pretty. Indented text can be
+  // far longer than the value, so it is cut short once it exceeds kJsonBytesMax.
   void AppendText(std::string* out, bool pretty = false) const;
   std::string ToText() const;
 

@@ -467,7 +467,7 @@ SqlResult<JsonPathResult> EvalJsonPath(const JsonPath& path, Jsonb target,
   size_t bytes = 0;
   for (const PathItem& item : items) {
     bytes += item.value.bytes().size();
-    if (bytes > kJsonBytesMax) return SqlStatus("54000", "jsonpath result is too large");
+    if (bytes > kJsonBytesMax) return JsonTooLarge();
     result.items.emplace_back(item.value.bytes());
   }
   return result;
