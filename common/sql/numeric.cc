@@ -564,6 +564,11 @@ SqlResult<Numeric> Numeric::Divide(const Numeric& a, const Numeric& b) {
   if (first1 <= first2) --quotient_weight;
   int scale = 16 - quotient_weight * 4;
   scale = std::clamp(std::max({scale, a.scale_, b.scale_}), 0, kScaleShownMax);
+  return DivideTo(a, b, scale);
+}
+
+SqlResult<Numeric> Numeric::DivideTo(const Numeric& a, const Numeric& b, int scale) {
+  if (b.is_zero()) return DivisionByZero();
   // coefficient = a * 10^(scale + b.scale - a.scale + 1) / b: one digit more, to round by.
   const int shift = scale + 1 + b.scale_ - a.scale_;
   Limbs rest;
@@ -628,7 +633,7 @@ Numeric Numeric::Abs() const {
 
 Numeric Numeric::Round(int scale) const {
   if (!is_finite()) return *this;
-  scale = std::clamp(scale, -kIntegerDigitsMax, kScaleMax);
+  scale = std::clamp(scale, -kIntegerDigitsMax - 1, kScaleMax);
   if (scale >= scale_) return Make(ScaledLimbs(scale), negative_, scale);
   Limbs q = limbs_;
   if (DropDigits(&q, scale_ - scale) >= 5) q = AddLimbs(q, {1});
@@ -638,7 +643,7 @@ Numeric Numeric::Round(int scale) const {
 
 Numeric Numeric::Truncate(int scale) const {
   if (!is_finite()) return *this;
-  scale = std::clamp(scale, -kIntegerDigitsMax, kScaleMax);
+  scale = std::clamp(scale, -kIntegerDigitsMax - 1, kScaleMax);
   if (scale >= scale_) return Make(ScaledLimbs(scale), negative_, scale);
   Limbs q = limbs_;
   DropDigits(&q, scale_ - scale);

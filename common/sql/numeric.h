@@ -49,6 +49,8 @@ class Numeric {
   static SqlResult<Numeric> Subtract(const Numeric& a, const Numeric& b);
   static SqlResult<Numeric> Multiply(const Numeric& a, const Numeric& b);
   static SqlResult<Numeric> Divide(const Numeric& a, const Numeric& b);  // 22012
+  // Divides finite values and rounds to `scale`, which must not be negative. 22012.
+  static SqlResult<Numeric> DivideTo(const Numeric& a, const Numeric& b, int scale);
   static SqlResult<Numeric> Modulo(const Numeric& a, const Numeric& b);  // sign of a; 22012
   static int Compare(const Numeric& a, const Numeric& b);                // NaN above all
   Numeric Negate() const;
@@ -62,8 +64,7 @@ class Numeric {
   Numeric SqrtTo(int scale) const;  // of a finite one >= 0, rounded to that scale
   // Of a finite one, not 0 for a negative exponent; right to the last digit shown. 22003.
   SqlResult<Numeric> PowerInt(int32_t exponent) const;
-  // numeric_math.cc: right to the last digit shown. 2201E, 2201F, 22003; 0A000 where more than a
-  // thousand digits would be needed.
+  // numeric_math.cc: right to the last digit shown. 2201E, 2201F, 22003.
   SqlResult<Numeric> Ln() const;
   SqlResult<Numeric> Exp() const;
   static SqlResult<Numeric> Log(const Numeric& base, const Numeric& a);

@@ -1,7 +1,7 @@
 // Logarithms, exponentials and powers of numerics. The scales of the results are PostgreSQL's (at
-// least 16 significant digits, and not less than an argument's scale); the digits are computed by
-// Boost.Multiprecision with enough to spare that the last one shown is right.
-#include <boost/multiprecision/cpp_dec_float.hpp>
+// least 16 significant digits, and not less than an argument's scale). The series are summed with
+// enough digits to spare that the last one shown is right.
+#include <algorithm>
 #include <cmath>
 
 #include "common/sql/numeric.h"
@@ -9,42 +9,76 @@
 namespace borealis::sql {
 namespace {
 
-constexpr int kFewDigits = 100;
-constexpr int kManyDigits = 1100;
-constexpr int kSpareDigits = 20;
+constexpr int kSpareDigits = 12;
 constexpr int kScaleShownMax = Numeric::kScaleShownMax;
 constexpr double kLn10 = 2.302585092994046;
-
-template <unsigned kDigits>
-using Decimal = boost::multiprecision::number<
-    boost::multiprecision::cpp_dec_float<kDigits, int32_t, std::allocator<char>>,
-    boost::multiprecision::et_off>;
-
-template <unsigned kDigits>
-struct Reader {
-  Decimal<kDigits> operator()(const Numeric& n) const { return Decimal<kDigits>(n.ToString()); }
-};
 
 SqlStatus Overflow() {
   return {"22003", "value overflows numeric format"};
 }
 
-template <unsigned kDigits>
-SqlResult<Numeric> Rounded(const Decimal<kDigits>& value, int scale) {
-  if (!boost::multiprecision::isfinite(value)) return Overflow();
-  if (value == 0 || value.backend().order() < -scale - 2) return Numeric().Round(scale);
-  SQL_ASSIGN_OR_RETURN(const Numeric exact,
-                       Numeric::Parse(value.str(0, std::ios_base::scientific)));
-  return exact.Round(scale);
+SqlResult<Numeric> MultiplyTo(const Numeric& a, const Numeric& b, int scale) {
+  SQL_ASSIGN_OR_RETURN(const Numeric product, Numeric::Multiply(a, b));
+  return product.Round(scale);
 }
 
-// f(read) with so many significant digits; `read` makes a number that has them of a Numeric.
-template <typename F>
-SqlResult<Numeric> Compute(int digits, int scale, F f) {
-  digits += kSpareDigits;
-  if (digits <= kFewDigits) return Rounded(f(Reader<kFewDigits>()), scale);
-  if (digits <= kManyDigits) return Rounded(f(Reader<kManyDigits>()), scale);
-  return FeatureNotSupported("a result of more than a thousand digits");
+// Returns the number of digits before the point; for a value below 1, minus the zeros after it.
+int DecimalMagnitude(const Numeric& n) {
+  return n.digits() - n.scale();
+}
+
+// Returns how many zeros after the point the argument of a series is given by reduction. Each costs
+// about three steps and shortens the series; the square root balances the two.
+int ReductionDigits(int scale) {
+  return 1 + static_cast<int>(std::sqrt(scale) / 4);
+}
+
+// Returns e^x to `scale` places, as (e^(x / 2^k))^(2^k). Requires |x| <= 6000.
+SqlResult<Numeric> ExpTo(const Numeric& x, int scale) {
+  const int digits = scale + std::max(0, static_cast<int>(x.ToDouble() / kLn10));
+  const int magnitude = x.is_zero() ? 0 : DecimalMagnitude(x);
+  const int halvings = std::max(0, magnitude + ReductionDigits(digits)) * 10 / 3;
+  const int work = digits + halvings / 3 + kSpareDigits;  // each squaring doubles the error
+  Numeric reduced = x.Round(work);
+  for (int i = 0; i < halvings; ++i) {
+    SQL_ASSIGN_OR_RETURN(reduced, MultiplyTo(reduced, Numeric::FromScaled(5, 1), work));
+  }
+  Numeric sum = Numeric::FromInt(1), term = sum;
+  for (int64_t n = 1; !term.is_zero(); ++n) {
+    SQL_ASSIGN_OR_RETURN(term, MultiplyTo(term, reduced, work));
+    SQL_ASSIGN_OR_RETURN(term, Numeric::DivideTo(term, Numeric::FromInt(n), work));
+    SQL_ASSIGN_OR_RETURN(sum, Numeric::Add(sum, term));
+  }
+  for (int i = 0; i < halvings; ++i) {
+    SQL_ASSIGN_OR_RETURN(sum, MultiplyTo(sum, sum, work));
+  }
+  return sum.Round(scale);
+}
+
+// Returns ln(x) to `scale` places, as 2^(k + 1) * artanh((r - 1) / (r + 1)), where r is x after k
+// square roots. Requires a finite x > 0.
+SqlResult<Numeric> LnTo(Numeric x, int scale) {
+  constexpr int kRootDigits = 7;  // of 2^k, for the roots that bring any numeric below 10
+  const int closeness = ReductionDigits(scale);
+  const int work = std::min(scale + closeness + kRootDigits + kSpareDigits, Numeric::kScaleMax);
+  const Numeric one = Numeric::FromInt(1);
+  Numeric factor = Numeric::FromInt(2), distance;
+  for (;;) {
+    SQL_ASSIGN_OR_RETURN(distance, Numeric::Subtract(x, one));
+    if (distance.is_zero() || DecimalMagnitude(distance) <= -closeness) break;
+    x = x.SqrtTo(std::min(work + std::max(0, -DecimalMagnitude(x) / 2), Numeric::kScaleMax));
+    SQL_ASSIGN_OR_RETURN(factor, Numeric::Add(factor, factor));
+  }
+  SQL_ASSIGN_OR_RETURN(const Numeric total, Numeric::Add(x, one));
+  SQL_ASSIGN_OR_RETURN(Numeric power, Numeric::DivideTo(distance, total, work));
+  SQL_ASSIGN_OR_RETURN(const Numeric square, MultiplyTo(power, power, work));
+  Numeric sum;
+  for (int64_t n = 1; !power.is_zero(); n += 2) {
+    SQL_ASSIGN_OR_RETURN(const Numeric term, Numeric::DivideTo(power, Numeric::FromInt(n), work));
+    SQL_ASSIGN_OR_RETURN(sum, Numeric::Add(sum, term));
+    SQL_ASSIGN_OR_RETURN(power, MultiplyTo(power, square, work));
+  }
+  return MultiplyTo(sum, factor, scale);
 }
 
 int ResultScale(int weight, int scale) {
@@ -95,8 +129,7 @@ SqlResult<Numeric> Numeric::Ln() const {
   if (is_nan()) return *this;
   SQL_RETURN_IF_ERROR(CheckLogarithm(*this));
   if (!is_finite()) return *this;
-  const int scale = ResultScale(LnWeight(), scale_);
-  return Compute(scale, scale, [&](auto read) { return log(read(*this)); });
+  return LnTo(*this, ResultScale(LnWeight(), scale_));
 }
 
 SqlResult<Numeric> Numeric::Log(const Numeric& base, const Numeric& a) {
@@ -108,8 +141,10 @@ SqlResult<Numeric> Numeric::Log(const Numeric& base, const Numeric& a) {
   if (Compare(base, FromInt(1)) == 0) return SqlStatus("22012", "division by zero");
   const int weight = a.LnWeight() - base.LnWeight();
   const int scale = ResultScale(weight, std::max(base.scale_, a.scale_));
-  const int digits = scale + std::abs(weight) + std::abs(base.LnWeight());
-  return Compute(digits, scale, [&](auto read) { return log(read(a)) / log(read(base)); });
+  const int work = scale + std::max(0, weight) + std::max(0, -base.LnWeight()) + kSpareDigits;
+  SQL_ASSIGN_OR_RETURN(const Numeric dividend, LnTo(a, work));
+  SQL_ASSIGN_OR_RETURN(const Numeric divisor, LnTo(base, work));
+  return DivideTo(dividend, divisor, scale);
 }
 
 SqlResult<Numeric> Numeric::Exp() const {
@@ -118,8 +153,7 @@ SqlResult<Numeric> Numeric::Exp() const {
   const double weight = std::max(ToDouble() / kLn10, -2.0 * kScaleShownMax);
   if (weight > 6000 / kLn10) return Overflow();
   const int scale = ResultScale(static_cast<int>(weight), scale_);
-  const int digits = scale + std::max(0, static_cast<int>(weight));
-  return Compute(digits, scale, [&](auto read) { return exp(read(*this)); });
+  return weight < -scale - 1 ? Numeric().Round(scale) : ExpTo(*this, scale);
 }
 
 SqlResult<Numeric> Numeric::Power(const Numeric& a, const Numeric& exponent) {
@@ -150,14 +184,17 @@ SqlResult<Numeric> Numeric::Power(const Numeric& a, const Numeric& exponent) {
     SQL_ASSIGN_OR_RETURN(const Numeric size, Power(a.Abs(), exponent));
     return Modulo(exponent, FromInt(2))->is_zero() ? size : size.Negate();
   }
-  const Reader<kFewDigits> rough;
-  const double weight = static_cast<double>(rough(exponent) * log(rough(a))) / kLn10;
+  SQL_ASSIGN_OR_RETURN(Numeric logarithm, LnTo(a, std::max(0, -a.LnWeight()) + kSpareDigits));
+  SQL_ASSIGN_OR_RETURN(const Numeric rough, Multiply(logarithm, exponent));
+  const double weight = rough.ToDouble() / kLn10;
   if (weight > 6000 / kLn10) return Overflow();
   if (weight < -6000 / kLn10) return Make({}, false, kScaleShownMax);
   const int scale = ResultScale(static_cast<int>(weight), std::max(a.scale_, exponent.scale_));
-  const int digits = scale + std::max(0, static_cast<int>(weight)) +
-                     std::max(0, exponent.digits() - exponent.scale_);
-  return Compute(digits, scale, [&](auto read) { return exp(read(exponent) * log(read(a))); });
+  if (logarithm.is_zero()) return one.Round(scale);
+  const int work = scale + std::max(0, static_cast<int>(weight)) + kSpareDigits;
+  SQL_ASSIGN_OR_RETURN(logarithm, LnTo(a, work + std::max(0, DecimalMagnitude(exponent))));
+  SQL_ASSIGN_OR_RETURN(const Numeric product, MultiplyTo(logarithm, exponent, work));
+  return ExpTo(product, scale);
 }
 
 }  // namespace borealis::sql

@@ -125,6 +125,37 @@ SqlStatus NumericSign(CallInfo& call, const Datum* a, size_t n, Datum* out) {
                     out);
 }
 
+class NumericSeries final : public TableFunctionRows {
+ public:
+  NumericSeries(Numeric start, Numeric stop, Numeric step)
+      : next_(std::move(start)), stop_(std::move(stop)), step_(std::move(step)) {}
+
+  SqlResult<bool> Next(Row* row) override {
+    // A value that overflows is beyond `stop` too.
+    if (!next_.ok() || Numeric::Compare(*next_, stop_) == (step_.negative() ? -1 : 1)) return false;
+    *row = {Datum::Of(*next_)};
+    next_ = Numeric::Add(*next_, step_);
+    return true;
+  }
+
+ private:
+  SqlResult<Numeric> next_;
+  const Numeric stop_, step_;
+};
+
+SqlResult<TableFunctionRowsPtr> OpenNumericSeries(TableCall& call) {
+  constexpr const char* kNames[] = {"start value", "stop value", "step size"};
+  Numeric args[] = {Numeric(), Numeric(), Numeric::FromInt(1)};
+  for (size_t i = 0; i < call.args.size(); ++i) {
+    args[i] = call.args[i].numeric_value();
+    if (args[i].is_finite()) continue;
+    return SqlStatus(
+        "22023", std::string(kNames[i]) + " cannot be " + (args[i].is_nan() ? "NaN" : "infinity"));
+  }
+  if (args[2].is_zero()) return SqlStatus("22023", "step size cannot equal zero");
+  return TableFunctionRowsPtr(std::make_unique<NumericSeries>(args[0], args[1], args[2]));
+}
+
 constexpr std::pair<std::string_view, FunctionBody> kUnaryNumericFunctions[] = {
     {"abs", NumericMethod<&Numeric::Abs>},
     {"sign", NumericSign},
@@ -174,6 +205,8 @@ void RegisterNumericArithmetic(RegistryBuilder* b) {
   b->Add("trunc", {kNumeric, kInt4}, kNumeric, NumericToScale<&Numeric::Truncate>);
   b->Add("scale", one, kInt4, NumericScale<false>);
   b->Add("min_scale", one, kInt4, NumericScale<true>);
+  b->Set("generate_series", two, kNumeric, OpenNumericSeries);
+  b->Set("generate_series", {kNumeric, kNumeric, kNumeric}, kNumeric, OpenNumericSeries);
   b->Add("factorial", {kInt8}, kNumeric, Factorial);
   b->Add("width_bucket", {kNumeric, kNumeric, kNumeric, kInt4}, kInt4, NumericWidthBucket);
 }

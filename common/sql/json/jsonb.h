@@ -22,7 +22,7 @@ inline constexpr size_t kJsonBytesMax = 256u << 20;
 
 // Returns "null", "string", "number", "boolean", "array" or "object".
 std::string_view JsonKindName(JsonKind kind);
-SqlStatus JsonTooDeep();  // 54001
+SqlStatus JsonTooDeep();   // 54001
 SqlStatus JsonTooLarge();  // 54000
 
 // A view of one encoded value, which must outlive it. Each part of a container is itself an encoded

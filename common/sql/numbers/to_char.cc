@@ -251,13 +251,9 @@ SqlResult<std::string> FormatFloat(double value, int digits, std::string_view fo
   if (f.Has({Mark::kRoman})) value = std::nearbyint(value);
   value *= std::pow(10.0, f.shift);
   f.shift = 0;
-  int precise = f.fraction;
-  std::string text = std::isnan(value) ? "NaN" : value > 0 ? "Infinity" : "-Infinity";
-  if (std::isfinite(value)) {
-    const int whole = static_cast<int>(Print("%.*f", 0, std::fabs(value)).size());
-    precise = std::clamp(digits - whole, 0, f.fraction);
-    text = Print("%.*f", precise, value);
-  }
+  const std::string size = std::isinf(value) ? "Infinity" : Print("%.*f", 0, std::fabs(value));
+  const int precise = std::clamp(digits - static_cast<int>(size.size()), 0, f.fraction);
+  const std::string text = std::isnan(value) ? "NaN" : Print("%.*f", precise, value);
   SQL_ASSIGN_OR_RETURN(Numeric number, Numeric::Parse(text));
   return Write(f, number, precise, text[0] == '-');
 }
