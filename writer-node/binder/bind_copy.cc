@@ -1,186 +1,137 @@
-// COPY: its options, its columns, and the statement that reads or writes its rows.
-#include <algorithm>
+#include "writer-node/binder/bind_copy.h"
+
 #include <set>
 
-#include "writer-node/binder/binder_impl.h"
+#include "writer-node/binder/bind_copy_options.h"
+#include "writer-node/binder/bind_modify.h"
+#include "writer-node/binder/bind_rules.h"
 #include "writer-node/binder/guard.h"
 
 namespace borealis::binder {
 namespace {
 
-char OneCharacter(const parser::Option& option) {
-  const std::string text = option.value.value_or("");
-  if (text.size() != 1) {
-    Fail("0A000", "COPY " + option.name + " must be a single one-byte character", option.location);
+void CheckCopyRelation(const catalog::TableDescriptor& table, bool from) {
+  if (table.kind != catalog::RelationKind::kView &&
+      table.kind != catalog::RelationKind::kMaterializedView) {
+    return;
   }
-  return text[0];
+  Fail("42809",
+       std::string("cannot copy ") + (from ? "to " : "from ") +
+           (table.is_view() ? "view \"" : "materialized view \"") + table.name + "\"",
+       -1, from ? "" : "Try the COPY (SELECT ...) TO variant.");
 }
 
-bool IsTrue(const parser::Option& option) {
-  const std::string text = option.value.value_or("true");
-  if (text == "true" || text == "on" || text == "1") return true;
-  if (text == "false" || text == "off" || text == "0") return false;
-  Fail("42601", option.name + " requires a Boolean value", option.location);
-}
-
-void CheckCopyOptions(const CopyOptions& out, bool quoted) {
-  const bool csv = out.format == CopyFormat::kCsv;
-  if (!csv && quoted) Fail("0A000", "COPY quote and escape available only in CSV mode");
-  if (!csv &&
-      (!out.force_quote.empty() || !out.force_not_null.empty() || !out.force_null.empty())) {
-    Fail("0A000", "COPY force options available only in CSV mode");
-  }
-  if (out.delimiter == '\n' || out.delimiter == '\r') {
-    Fail("22023", "COPY delimiter cannot be newline or carriage return");
-  }
-  if (out.null_text.find_first_of("\r\n") != std::string::npos) {
-    Fail("22023", "COPY null representation cannot use newline or carriage return");
-  }
-  if (!csv && std::string_view("\\.abcdefghijklmnopqrstuvwxyz0123456789").find(out.delimiter) !=
-                  std::string_view::npos) {
-    Fail("22023", std::string("COPY delimiter cannot be \"") + out.delimiter + "\"");
-  }
-  if (out.null_text.find(out.delimiter) != std::string::npos) {
-    Fail("22023", "COPY delimiter must not appear in the NULL specification");
-  }
-  if (csv && out.delimiter == out.quote) {
-    Fail("22023", "COPY delimiter and quote must be different");
-  }
-  if (csv && out.null_text.find(out.quote) != std::string::npos) {
-    Fail("22023", "CSV quote character must not appear in the NULL specification");
-  }
-}
-
-// FREEZE only saves PostgreSQL later work on its heap; it is harmless to leave it out.
-CopyOptions BindCopyOptions(const parser::CopyStmt& copy) {
-  CopyOptions out;
-  bool delimiter = false, null = false, quote = false, escape = false;
-  for (const parser::Option& option : copy.options) {
-    const std::string& name = option.name;
-    if (name == "format") {
-      const std::string format = option.value.value_or("");
-      if (format == "binary") Unsupported("COPY in binary format", option.location);
-      if (format != "text" && format != "csv") {
-        Fail("22023", "COPY format \"" + format + "\" not recognized", option.location);
-      }
-      out.format = format == "csv" ? CopyFormat::kCsv : CopyFormat::kText;
-    } else if (name == "freeze") {
-      (void)IsTrue(option);
-    } else if (name == "delimiter") {
-      out.delimiter = OneCharacter(option);
-      delimiter = true;
-    } else if (name == "null") {
-      out.null_text = option.value.value_or("");
-      null = true;
-    } else if (name == "header") {
-      out.header_match = option.value.value_or("") == "match";
-      out.header = out.header_match || IsTrue(option);
-    } else if (name == "quote") {
-      out.quote = OneCharacter(option);
-      quote = true;
-    } else if (name == "escape") {
-      out.escape = OneCharacter(option);
-      escape = true;
-    } else if (name == "force_quote") {
-      out.force_quote = option.list;
-    } else if (name == "force_not_null") {
-      out.force_not_null = option.list;
-    } else if (name == "force_null") {
-      out.force_null = option.list;
-    } else if (name == "encoding") {
-      std::string encoding = option.value.value_or("");
-      std::transform(encoding.begin(), encoding.end(), encoding.begin(), ::tolower);
-      if (encoding != "utf8" && encoding != "utf-8") {
-        Unsupported("COPY with the encoding " + encoding, option.location);
-      }
-    } else {
-      Fail("42601", "option \"" + name + "\" not recognized", option.location);
-    }
-  }
-  if (out.format == CopyFormat::kCsv) {
-    if (!delimiter) out.delimiter = ',';
-    if (!null) out.null_text = "";
-    if (!escape) out.escape = out.quote;
-  }
-  CheckCopyOptions(out, quote || escape);
-  return out;
-}
-
-std::vector<int> CopyPositions(const parser::CopyStmt& copy, const catalog::TableDescriptor& table,
-                               std::vector<std::string>* names) {
-  std::vector<int> out;
-  if (copy.columns.empty()) {
-    for (size_t i = 0; i < table.columns.size(); ++i) {
-      if (table.columns[i].hidden) continue;
-      out.push_back(static_cast<int>(i));
-      names->push_back(table.columns[i].name);
-    }
-  }
+std::vector<std::string> CopiedColumns(const parser::CopyStmt& copy,
+                                       const catalog::TableDescriptor& table) {
   std::set<std::string> seen;
   for (const std::string& name : copy.columns) {
-    const auto* column = table.FindColumn(name);
-    if (column == nullptr) {
-      Fail("42703", "column \"" + name + "\" of relation \"" + table.name + "\" does not exist");
+    if (!table.columns[TargetPosition(table, {name})].generated_sql.empty()) {
+      Fail("42P10", "column \"" + name + "\" is a generated column", -1, "",
+           "Generated columns cannot be used in COPY.");
     }
     if (!seen.insert(name).second) {
       Fail("42701", "column \"" + name + "\" specified more than once");
     }
-    out.push_back(table.ColumnPosition(column->id));
-    names->push_back(name);
   }
-  return out;
+  if (!copy.columns.empty()) return copy.columns;
+  std::vector<std::string> all;
+  for (const catalog::ColumnDescriptor& column : table.columns) {
+    if (!column.hidden && column.generated_sql.empty()) all.push_back(column.name);
+  }
+  return all;
 }
 
-// COPY t (a, b) TO STDOUT as SELECT a, b FROM s.t.
-parser::SelectPtr CopySelect(const catalog::TableDescriptor& table,
-                             const std::vector<std::string>& columns) {
+// Returns SELECT a, b FROM t for COPY t (a, b) TO.
+parser::SelectPtr SelectForCopy(const parser::RelationName& table,
+                                const std::vector<std::string>& columns) {
   auto select = std::make_unique<parser::SelectStmt>();
   for (const std::string& name : columns) {
     auto ref = std::make_unique<parser::ColumnRef>(-1);
-    ref->name = {table.name, name};
+    ref->name = {name};
     select->targets.push_back({name, std::move(ref), -1});
   }
   auto from = std::make_unique<parser::FromTable>(-1);
-  from->table.schema = table.schema;
-  from->table.name = table.name;
+  from->table = table;
   select->from.push_back(std::move(from));
   return select;
 }
 
+void BindCopyFilter(Binder& binder, const parser::Expr& where, BoundModify* insert) {
+  Scope scope(nullptr);
+  insert->new_columns = binder.NewRow(*insert->table, insert->alias);
+  binder.AddRowRelation(insert->table, insert->alias, insert->new_columns, &scope, true);
+  insert->where = Check(
+      sql::CoerceToBool(binder.BindExpr(where, &scope, Clause::kCopyWhere), "WHERE"), where.location);
+  std::set<int> used;
+  CollectColumns(*binder.statement(), *insert->where, &used);
+  if (sql::HasSubplans(*insert->where)) {
+    Fail("0A000", "cannot use subquery in COPY FROM WHERE condition", where.location);
+  }
+  for (size_t i = 0; i < insert->new_columns.size(); ++i) {
+    const catalog::ColumnDescriptor& column = insert->table->columns[i];
+    if (column.generated_sql.empty() || !used.contains(insert->new_columns[i].id)) continue;
+    Fail("42P10", "generated columns are not supported in COPY FROM WHERE conditions", -1, "",
+         "Column \"" + column.name + "\" is a generated column.");
+  }
+}
+
+void BindCopyInsert(Binder& binder, const parser::CopyStmt& copy, BoundCopyStmt* out) {
+  auto insert = BindTarget(binder, ModifyKind::kInsert, *copy.table, "");
+  const catalog::TableDescriptor& table = *insert->table;
+  RowAssigner assigner(binder, table, parser::Overriding::kSystem);
+  for (const std::string& name : out->options.columns) {
+    const parser::TargetColumn target{name};
+    out->field_types.push_back(table.columns[TargetPosition(table, target)].type());
+    // As its base type, so that a domain's constraints also see a null, which is never input.
+    const sql::Type& type = sql::BaseType(out->field_types.back());
+    const int id = binder.NewColumn(nullptr, name);
+    insert->source_columns.push_back({id, name, type});
+    assigner.Assign(target, sql::MakeColumn(static_cast<uint32_t>(id), type), -1, nullptr,
+                    Clause::kValues);
+  }
+  insert->set.columns = assigner.TakeRow();
+  assigner.RequirePrivilege();
+  AddDefaults(binder, table, &insert->set);
+  insert->rules = BindRules(binder, insert->table, false, false);
+  if (copy.where != nullptr) BindCopyFilter(binder, *copy.where, insert.get());
+  binder.statement()->modify = std::move(insert);
+}
+
+std::vector<std::string> BindCopyQuery(Binder& binder, const parser::Statement& query) {
+  binder.BindStatement(query);
+  const Statement& bound = *binder.statement();
+  const bool modifies = bound.modify != nullptr;
+  const std::vector<OutputColumn>& outputs =
+      modifies ? bound.modify->returning : bound.select->outputs;
+  if (modifies && outputs.empty()) Fail("0A000", "COPY query must have a RETURNING clause");
+  std::vector<std::string> names(modifies ? outputs.size() : bound.select->visible);
+  for (size_t i = 0; i < names.size(); ++i) names[i] = outputs[i].name;
+  return names;
+}
+
 }  // namespace
 
-sql::SqlResult<BoundCopy> BindCopy(const parser::CopyStmt& copy, const BindOptions& options) {
-  return Guard<BoundCopy>(options, [&] {
+sql::SqlResult<BoundCopyStmt> BindCopyStmt(const parser::CopyStmt& copy,
+                                           const BindOptions& options) {
+  return Guard<BoundCopyStmt>(options, [&] {
     Binder binder(options);
-    BoundCopy out;
-    out.from = copy.from;
-    out.options = BindCopyOptions(copy);
+    BoundCopyStmt out;
     if (copy.query != nullptr) {
-      binder.BindStatement(*copy.query);
+      out.options = BindCopyOptions(copy, BindCopyQuery(binder, *copy.query), nullptr);
     } else {
-      out.table = binder.RequireTable(*copy.table);
-      const std::vector<int> positions = CopyPositions(copy, *out.table, &out.columns);
-      for (int position : positions) {
-        const auto& column = out.table->columns[static_cast<size_t>(position)];
-        out.column_types.push_back({column.type_oid, column.typmod});
-      }
-      if (!copy.from) {
-        binder.BindStatement(*CopySelect(*out.table, out.columns));
-      } else if (out.table->is_virtual) {
-        Fail("42501", "permission denied: \"" + out.table->name + "\" is a system catalog",
-             copy.table->location);
+      parser::RelationName name = *copy.table;
+      name.location = -1;
+      const catalog::TablePtr table = binder.RequireTable(name);
+      CheckCopyRelation(*table, copy.from);
+      out.options = BindCopyOptions(copy, CopiedColumns(copy, *table), table.get());
+      if (copy.from) {
+        BindCopyInsert(binder, copy, &out);
       } else {
-        binder.BindCopyFrom(copy, out.table, positions);
+        binder.BindStatement(*SelectForCopy(name, out.options.columns));
       }
     }
     out.statement = binder.Finish();
-    if (copy.query != nullptr) {
-      const Query& query = *out.statement->select;
-      for (size_t i = 0; i < query.visible; ++i) {
-        out.columns.push_back(query.outputs[i].name);
-        out.column_types.push_back(query.outputs[i].type);
-      }
-    }
+    if (!out.statement->param_types.empty()) Fail("42P02", "there is no parameter $1");
     return out;
   });
 }

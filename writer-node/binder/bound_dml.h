@@ -1,8 +1,10 @@
-// Declares the bound forms of the statements that change rows.
+// Declares the bound form of the statements that change rows.
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,46 +13,62 @@
 
 namespace borealis::binder {
 
+struct TableRules;  // table_rules.h
+
+enum class ModifyKind : uint8_t { kInsert, kUpdate, kDelete, kMerge };
 enum class ConflictAction : uint8_t { kError, kNothing, kUpdate };
 
-struct BoundCheck {
-  std::string name;
-  ExprPtr condition;  // over the ids of `new_columns`
+// The new values of a row. Generated columns and the hidden row id are left to the executor.
+struct BoundAssignments {
+  // Column number := the record of a SET (a, b) = (SELECT ...). `columns` read its fields.
+  std::vector<std::pair<int, ExprPtr>> records;
+  std::vector<std::pair<size_t, ExprPtr>> columns;  // column position := value
 };
 
-struct BoundInsert {
+struct BoundMergeWhen {
+  bool matched = false;
+  parser::MergeAction action = parser::MergeAction::kNothing;
+  ExprPtr condition;  // may be null
+  BoundAssignments set;
+};
+
+// INSERT, UPDATE, DELETE or MERGE, as a statement or as an item of WITH.
+struct BoundModify {
+  ModifyKind kind = ModifyKind::kInsert;
   catalog::TablePtr table;
   std::string alias;
-  QueryPtr source;                          // null: one row of no columns
-  std::vector<BoundColumn> source_columns;  // ids of the source's visible outputs
-  std::vector<ExprPtr>
-      values;  // for each column of the table, over source_columns; null: hidden row id
-  std::vector<BoundColumn> new_columns;  // ids of the inserted (or updated) row
-  std::vector<BoundCheck> checks;
+  std::shared_ptr<const std::map<TableId, TableRules>> rules;
+
+  // INSERT. Without `source` there is one row of no columns, or COPY supplies the rows.
+  QueryPtr source;
+  std::vector<BoundColumn> source_columns;
+  // UPDATE and DELETE: the first item is the target. MERGE: the join of source and target.
+  std::vector<FromPtr> from;
+  ExprPtr where;  // of COPY FROM: over new_columns
+
+  std::vector<BoundColumn> old_columns;  // the target's row before the change
+  std::vector<BoundColumn> new_columns;  // and after it
+  BoundAssignments set;                  // INSERT and UPDATE
+  std::vector<BoundMergeWhen> whens;
+
   ConflictAction on_conflict = ConflictAction::kError;
-  std::optional<IndexId> conflict_index;
-  std::vector<BoundColumn> old_columns;       // the existing row
+  std::vector<IndexId> arbiters;
   std::vector<BoundColumn> excluded_columns;  // the proposed row
-  std::vector<std::pair<int, ExprPtr>> conflict_set;
+  BoundAssignments conflict_set;              // over old_columns and excluded_columns
   ExprPtr conflict_where;
-  std::vector<OutputColumn> returning;  // over new_columns
+
+  // Over new_columns (DELETE: old_columns), the other FROM items, and the column number `xmax`.
+  std::vector<OutputColumn> returning;
+  int xmax = -1;
 };
 
-struct BoundUpdate {
-  std::string alias;
-  std::vector<FromPtr> from;  // the first is the target table
-  ExprPtr where;
-  std::vector<std::pair<int, ExprPtr>> set;  // column position := expression over the FROM columns
-  std::vector<BoundColumn> new_columns;
-  std::vector<BoundCheck> checks;
-  std::vector<OutputColumn> returning;  // over new_columns and the columns of the other FROM items
-};
+// Unused; Statement and Binder still name them.
+struct BoundCheck {};
+struct BoundInsert {};
+struct BoundUpdate {};
+struct BoundDelete {};
 
-struct BoundDelete {
-  std::string alias;
-  std::vector<FromPtr> from;  // the first is the target table
-  ExprPtr where;
-  std::vector<OutputColumn> returning;  // over the FROM columns
-};
+// Calls `fn` for each expression of the statement, as ForEachExpr() does for a query.
+void ForEachExpr(BoundModify* modify, const std::function<void(ExprPtr*)>& fn);
 
 }  // namespace borealis::binder

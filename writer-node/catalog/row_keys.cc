@@ -1,25 +1,24 @@
 #include "writer-node/catalog/row_keys.h"
 
+#include <algorithm>
+
 namespace borealis::catalog {
 
 IndexCodec::IndexCodec(const TableDescriptor& table, const IndexDescriptor& index)
     : prefix_(wire::MakeKeyPrefix(wire::Keyspace::kUser, table.id, index.id)),
-      unique_(index.unique || index.primary) {
+      unique_((index.unique && !index.deferrable) || index.primary),
+      nulls_collide_(index.nulls_not_distinct) {
   for (const IndexColumn& column : index.columns) {
-    int position = table.ColumnPosition(column.column);
-    BOREALIS_CHECK(position >= 0);
-    const ColumnDescriptor& descriptor = table.columns[static_cast<size_t>(position)];
-    columns_.push_back(
-        {sql::Type{descriptor.type_oid, descriptor.typmod}, column.descending, column.nulls_first});
+    const int position = column.expression_sql.empty() ? table.ColumnPosition(column.column) : -1;
+    BOREALIS_CHECK(position >= 0 || !column.expression_sql.empty());
+    columns_.push_back({table.KeyType(column), column.descending, column.nulls_first});
     positions_.push_back(position);
   }
 }
 
-bool IndexCodec::HasNull(const sql::Datum* row) const {
-  for (int position : positions_) {
-    if (row[position].is_null()) return true;
-  }
-  return false;
+bool IndexCodec::CanCollide(const std::vector<sql::Datum>& values) const {
+  return nulls_collide_ || std::none_of(values.begin(), values.end(),
+                                        [](const sql::Datum& value) { return value.is_null(); });
 }
 
 void IndexCodec::AppendColumns(const sql::Datum* row, Bytes* out) const {
@@ -44,7 +43,9 @@ Bytes IndexCodec::KeyOfValues(const std::vector<sql::Datum>& values) const {
 Status IndexCodec::DecodeColumns(ByteView key, sql::Datum* row) const {
   ByteView rest = wire::KeySuffix(key);
   for (size_t i = 0; i < columns_.size(); i++) {
-    RETURN_IF_ERROR(sql::DecodeKeyColumn(columns_[i], &rest, &row[positions_[i]]));
+    RETURN_IF_ERROR(positions_[i] < 0
+                        ? sql::SkipKeyColumn(columns_[i], &rest)
+                        : sql::DecodeKeyColumn(columns_[i], &rest, &row[positions_[i]]));
   }
   return Status::Ok();
 }
@@ -80,9 +81,20 @@ Bytes TableCodec::EncodeRow(const sql::Datum* row) const {
 
 IndexEntry TableCodec::Entry(const IndexDescriptor& index, const sql::Datum* row) const {
   const IndexCodec& codec = this->index(index.id);
+  std::vector<sql::Datum> values;
+  values.reserve(codec.column_count());
+  for (const int position : codec.positions()) {
+    BOREALIS_CHECK(position >= 0);
+    values.push_back(row[position]);
+  }
+  return EntryOfValues(codec, values, row);
+}
+
+IndexEntry TableCodec::EntryOfValues(const IndexCodec& index, const std::vector<sql::Datum>& values,
+                                     const sql::Datum* row) const {
   IndexEntry entry;
-  entry.key = codec.Key(row);
-  if (codec.unique() && !codec.HasNull(row)) {
+  entry.key = index.KeyOfValues(values);
+  if (index.unique() && index.CanCollide(values)) {
     entry.exclusive = true;
     primary_.AppendColumns(row, &entry.value);
   } else {
@@ -107,12 +119,12 @@ Result<Bytes> TableCodec::RowKeyOf(const IndexCodec& index, ByteView entry_key,
 std::vector<sql::RowColumn> RowColumnsOf(const TableDescriptor& table) {
   std::vector<sql::RowColumn> columns;
   for (const ColumnDescriptor& column : table.columns) {
-    columns.push_back({column.id, sql::Type{column.type_oid, column.typmod}, column.added});
+    columns.push_back({column.id, column.type(), column.added});
     if (column.missing.empty()) continue;
     ByteReader in(column.missing);
     sql::Datum& missing = columns.back().missing;
     if (!sql::DecodeDatum(&in, &missing).ok()) continue;
-    if (column.type_oid == sql::oid::kInterval && missing.kind() == sql::DatumKind::kString) {
+    if (sql::BaseType(columns.back().type).oid == sql::oid::kInterval && missing.kind() == sql::DatumKind::kString) {
       missing = sql::Datum::EncodedInterval(Bytes(missing.string_value()));
     }
   }

@@ -1,11 +1,12 @@
 // Where a row and its index entries stand: the keys of docs/formats/catalog.md ("Rows and
 // entries").
 //
-//   row            key = prefix(primary index), its columns       value = common/sql/row.h
-//   unique entry   key = prefix(index), its columns               value = the columns of the
-//   primary key other entry    key = prefix(index), its columns, the columns of the primary key
-//   value empty
-// A unique entry with a NULL in its columns is written as "other", since NULLs never collide.
+//   row           key = prefix(primary index), its columns   value = common/sql/row.h
+//   unique entry  key = prefix(index), its columns           value = the primary key's columns
+//   other entry   key = prefix(index), its columns, the primary key's columns   value empty
+//
+// An entry of a unique index is written as "other" if it has a NULL that collides with nothing, or
+// if the index is deferrable and so may hold duplicates for a while.
 //
 // Used by the executor for DML and scans, and by DDL for building indexes.
 #pragma once
@@ -28,14 +29,16 @@ class IndexCodec {
   IndexCodec(const TableDescriptor& table, const IndexDescriptor& index);
 
   ByteView prefix() const { return prefix_; }
+  // Returns whether a key of all columns finds at most one entry, under exactly that key.
   bool unique() const { return unique_; }
   size_t column_count() const { return columns_.size(); }
-  // Position in TableDescriptor::columns of each index column.
+  // Position in TableDescriptor::columns of each index column; -1 for an expression. The
+  // methods that take a table's row require that there is none (see index_entries.h).
   const std::vector<int>& positions() const { return positions_; }
   const std::vector<sql::KeyColumn>& columns() const { return columns_; }
 
-  // Whether one of the index's columns is NULL in the row (values by column position).
-  bool HasNull(const sql::Datum* row) const;
+  // Returns whether equal values count as duplicates: none is NULL, or NULLs are not distinct.
+  bool CanCollide(const std::vector<sql::Datum>& values) const;
   // The columns only, without prefix: what a unique entry keeps of the primary key.
   void AppendColumns(const sql::Datum* row, Bytes* out) const;
   // prefix and columns.
@@ -51,6 +54,7 @@ class IndexCodec {
  private:
   Bytes prefix_;
   bool unique_;
+  bool nulls_collide_;
   std::vector<sql::KeyColumn> columns_;
   std::vector<int> positions_;
 };
@@ -73,7 +77,11 @@ class TableCodec {
 
   Bytes PrimaryKey(const sql::Datum* row) const { return primary_.Key(row); }
   Bytes EncodeRow(const sql::Datum* row) const;
+  // Requires an index without expressions or a predicate.
   IndexEntry Entry(const IndexDescriptor& index, const sql::Datum* row) const;
+  // Returns the entry of a row whose index columns have these values.
+  IndexEntry EntryOfValues(const IndexCodec& index, const std::vector<sql::Datum>& values,
+                           const sql::Datum* row) const;
   // The key of the row that an entry of a secondary index points at. kCorruption.
   Result<Bytes> RowKeyOf(const IndexCodec& index, ByteView entry_key, ByteView entry_value) const;
 

@@ -92,16 +92,22 @@ std::string DescribeKey(const catalog::TableDescriptor& table, IndexId index, By
   ByteView rest = wire::KeySuffix(key);
   for (const catalog::IndexColumn& column : descriptor->columns) {
     const catalog::ColumnDescriptor* definition = table.FindColumn(column.column);
-    if (definition == nullptr) return ToHex(key);
-    sql::Type type{definition->type_oid, definition->typmod};
+    if (definition == nullptr && column.expression_sql.empty()) return ToHex(key);
+    const sql::Type type = table.KeyType(column);
     sql::Datum value;
     if (rest.empty()) break;  // the start of a range may name the first columns only
     if (!sql::DecodeKeyColumn({type, column.descending, column.nulls_first}, &rest, &value).ok()) {
       return ToHex(key);
     }
     if (!names.empty()) names += ", ", values += ", ";
-    names += definition->hidden ? "row id" : definition->name;
-    values += value.is_null() ? "null" : sql::ToText(type, value);
+    names += definition == nullptr ? column.expression_sql
+             : definition->hidden  ? "row id"
+                                   : definition->name;
+    if (!sql::IsKeyDecodable(type)) {
+      values += "?";
+    } else {
+      values += value.is_null() ? "null" : sql::ToText(type, value);
+    }
   }
   return "(" + names + ")=(" + values + ")";
 }

@@ -1,4 +1,4 @@
-// COPY: text, csv and PostgreSQL's binary format (chapter "COPY", "File Formats"), both directions.
+// COPY: text, CSV and PostgreSQL's binary format, in both directions.
 #pragma once
 
 #include <memory>
@@ -7,58 +7,51 @@
 
 #include "common/base/bytes.h"
 #include "common/sql/io.h"
+#include "writer-node/binder/copy_options.h"
 #include "writer-node/executor/executor.h"
 
 namespace borealis::executor {
 
-enum class CopyFormat : uint8_t { kText, kCsv, kBinary };
-
-struct CopyOptions {
-  CopyFormat format = CopyFormat::kText;
-  char delimiter = '\t';          // csv: ','
-  std::string null_text = "\\N";  // csv: ""
-  bool header = false;
-  char quote = '"';               // csv
-  char escape = '"';              // csv
-  std::vector<bool> force_quote;  // csv output, by column; empty: none
-};
-
-// COPY table FROM STDIN: takes the client's bytes in any pieces, inserts rows in batches.
-// Constraints, defaults and indexes are those of INSERT. Errors carry CONTEXT "COPY t, line 3,
-// column a: ...".
+// COPY table FROM STDIN: takes the client's bytes in any pieces, and inserts rows in batches.
+// Constraints, defaults and indexes are those of INSERT. Errors carry a CONTEXT such as
+// "COPY t, line 3, column a: ...".
 class CopyIn {
  public:
-  // `plan` is an INSERT over a Values-less child: its `values` expressions read the file's columns
-  // as slots 0.. in the order of `column_types`. The caller has begun the statement, and the plan
-  // is of the catalog at the snapshot that it took: a newer snapshot could lie behind a change of
-  // the table (a new index, say) that the plan does not know of and that nothing would refuse.
+  // `plan` is that of binder::BindCopyStmt(). The caller has begun the statement, and the plan is
+  // of the catalog at the snapshot that it took: a newer snapshot could lie behind a change of the
+  // table (a new index, say) that the plan does not know of and that nothing would refuse.
   static sql::SqlResult<std::unique_ptr<CopyIn>> Start(planner::PlanRef plan,
-                                                       std::vector<sql::Type> column_types,
-                                                       std::vector<std::string> column_names,
-                                                       const CopyOptions& options,
+                                                       std::vector<sql::Type> field_types,
+                                                       binder::CopyFileOptions options,
                                                        const ExecContext& context);
   virtual ~CopyIn() = default;
   // After an error nothing more is accepted, and nothing of the COPY remains in the transaction.
   virtual sql::SqlStatus Data(ByteView bytes) = 0;
-  // CopyDone: the number of rows.
+  // Ends the data, and returns the number of rows.
   virtual sql::SqlResult<uint64_t> Finish() = 0;
 };
 
-// COPY ... TO STDOUT: one CopyData payload for each row (the header and binary trailer are payloads
-// of their own).
+// COPY ... TO STDOUT: one CopyData payload for each row.
 class CopyOut {
  public:
-  CopyOut(std::vector<planner::OutputColumn> columns, CopyOptions options,
+  // `columns` may be more than the options name; the rest is not written.
+  CopyOut(std::vector<planner::OutputColumn> columns, binder::CopyFileOptions options,
           const sql::IoContext& io);
-  // What stands before the first row; empty: nothing.
+  // Returns the header line; empty if there is none.
   sql::SqlResult<Bytes> Begin();
+  // In the binary format the first payload, be it a row or the end, starts with the file's header.
   sql::SqlResult<Bytes> EncodeRow(const sql::Row& row);
   Bytes End();
 
  private:
+  void AppendField(size_t field, std::string_view value, bool may_force, Bytes* out) const;
+  sql::SqlResult<Bytes> EndLine(Bytes line) const;
+  sql::SqlResult<Bytes> EncodeTuple(const sql::Row& row);
+
   std::vector<planner::OutputColumn> columns_;
-  CopyOptions options_;
+  binder::CopyFileOptions options_;
   sql::IoContext io_;
+  Bytes unsent_header_;
 };
 
 }  // namespace borealis::executor

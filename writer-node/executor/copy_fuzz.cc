@@ -12,9 +12,9 @@ struct Outcome {
   friend bool operator==(const Outcome&, const Outcome&) = default;
 };
 
-Outcome Parse(const executor::CopyOptions& options, size_t columns, ByteView bytes, size_t piece) {
+Outcome Parse(const binder::CopyFileOptions& options, ByteView bytes, size_t piece) {
   Outcome outcome;
-  executor::CopyParser parser(options, columns, [&](executor::CopyFields& fields) {
+  executor::CopyParser parser(options, [&](const executor::CopyFields& fields) {
     outcome.rows.push_back(fields);
     return sql::SqlStatus::Ok();
   });
@@ -32,17 +32,18 @@ void FuzzOne(ByteView input) {
   const uint8_t flags = in.U8();
   const size_t columns = in.U8() % 4;
   const size_t piece = 1 + in.U8() % 16;
-  executor::CopyOptions options;
-  options.format = static_cast<executor::CopyFormat>(flags % 3);
-  options.header = (flags & 4) != 0;
-  if (options.format == executor::CopyFormat::kCsv) {
+  binder::CopyFileOptions options;
+  options.columns.assign(columns, "x");
+  options.format = static_cast<binder::CopyFileFormat>(flags % 3);
+  if ((flags & 4) != 0) options.header = binder::CopyHeader::kPresent;
+  if (options.format == binder::CopyFileFormat::kCsv) {
     options.delimiter = ',';
     options.null_text = "";
     if ((flags & 8) != 0) options.escape = '\\';
   }
   const ByteView bytes = in.Take(in.left());
-  BOREALIS_CHECK(Parse(options, columns, bytes, piece) ==
-                 Parse(options, columns, bytes, bytes.size() + 1));
+  BOREALIS_CHECK(Parse(options, bytes, piece) ==
+                 Parse(options, bytes, bytes.size() + 1));
 }
 
 std::vector<Bytes> FuzzSeeds() {

@@ -1,128 +1,150 @@
-#include "common/sql/io.h"
+#include "writer-node/executor/copy.h"
 #include "writer-node/executor/copy_parse.h"
-#include "writer-node/executor/give_way.h"
+#include "writer-node/executor/dml.h"
 #include "writer-node/executor/insert_rows.h"
 
 namespace borealis::executor {
-
 namespace {
 
-constexpr size_t kBatchRows = 1024;
+constexpr size_t kCopyBatchRows = 1024;
+constexpr size_t kCopyBatchBytes = 4u << 20;
 
-// The INSERT at the top of the plan.
-const planner::Insert& InsertOf(const planner::Plan& plan) {
-  const planner::PlanNode* node = plan.root.get();
-  while (node->kind == planner::NodeKind::kProject) {
-    node = static_cast<const planner::Project*>(node)->child.get();
-  }
-  BOREALIS_CHECK(node->kind == planner::NodeKind::kInsert);
-  return static_cast<const planner::Insert&>(*node);
+// Returns `: "text"`, cut as PostgreSQL cuts it, at the start of a character.
+std::string QuotedForContext(std::string_view text) {
+  constexpr size_t kBytesShown = 100;
+  size_t size = std::min(text.size(), kBytesShown);
+  while (size < text.size() && (static_cast<unsigned char>(text[size]) & 0xC0) == 0x80) --size;
+  return ": \"" + std::string(text.substr(0, size)) + (size < text.size() ? "...\"" : "\"");
 }
 
 class CopyInImpl final : public CopyIn {
  public:
-  CopyInImpl(planner::PlanRef plan, std::vector<sql::Type> types, std::vector<std::string> names,
-             const CopyOptions& options, const ExecContext& context)
+  CopyInImpl(planner::PlanRef plan, std::vector<sql::Type> types, binder::CopyFileOptions options,
+             const ExecContext& context)
       : plan_(std::move(plan)),
+        insert_(static_cast<const planner::Insert&>(*MainDmlNode(*plan_))),
         types_(std::move(types)),
-        names_(std::move(names)),
-        options_(options),
+        options_(std::move(options)),
         state_(*plan_, context),
-        inserter_(MakeRowInserter(&state_, InsertOf(*plan_))),
-        parser_(options_, types_.size(), [this](CopyFields& fields) { return AddRow(fields); }) {}
+        inserter_(MakeRowInserter(&state_, insert_)),
+        parser_(options_, [this](const CopyFields& fields) { return AddRow(fields); }),
+        savepoint_(state_.txn().SetSavepoint()) {
+    io_.session = context.session;
+    if (io_.session != nullptr) io_.now_micros = io_.session->TransactionTimestamp();
+  }
 
   SqlStatus Begin() {
-    savepoint_ = state_.txn().SetSavepoint();
-    Status used = catalog::Catalog::UseTable(state_.context.txn, *InsertOf(*plan_).table);
-    return used.ok() ? SqlStatus() : state_.TxnError(used);
+    return state_.TxnError(catalog::Catalog::UseTable(&state_.txn(), *insert_.table));
   }
 
   SqlStatus Data(ByteView bytes) override {
     if (!failed_.ok()) return failed_;
-    return Guard(parser_.Data(bytes));
+    return EndOnError(FirstError(parser_.Data(bytes)));
   }
 
   SqlResult<uint64_t> Finish() override {
     if (!failed_.ok()) return failed_;
-    SQL_RETURN_IF_ERROR(Guard(parser_.Finish()));
-    SQL_RETURN_IF_ERROR(Guard(Flush()));
-    SQL_RETURN_IF_ERROR(Guard(inserter_->CheckForeignKeys()));
-    return inserter_->count();
+    SQL_RETURN_IF_ERROR(EndOnError(FirstError(parser_.Finish())));
+    SQL_RETURN_IF_ERROR(EndOnError(Flush()));
+    SQL_RETURN_IF_ERROR(EndOnError(StatementChanges::Of(&state_).Finish()));
+    return state_.rows_affected;
   }
 
  private:
-  // The first error ends the COPY: its rows are undone and its place is named.
-  SqlStatus Guard(SqlStatus status) {
+  // Where a row of the batch came from.
+  struct Origin {
+    uint64_t line = 0;
+    std::string text;  // as QuotedForContext() returns it
+  };
+
+  // The first error ends the COPY, and its rows are undone.
+  SqlStatus EndOnError(SqlStatus status) {
     if (status.ok()) return status;
-    if (status.error().context.empty()) {
-      status.mutable_error().context =
-          "COPY " + InsertOf(*plan_).table->name + ", line " + std::to_string(parser_.line());
-    }
     if (state_.txn().active()) state_.txn().RollbackTo(savepoint_);
     failed_ = status;
     return status;
   }
 
-  SqlResult<Datum> ReadField(size_t column, const std::string& text) {
-    if (options_.format == CopyFormat::kBinary) return sql::BinaryInput(types_[column], text);
-    if (!sql::IsValidText(text)) {
-      return SqlStatus("22021", "invalid byte sequence for encoding \"UTF8\"");
-    }
-    sql::IoContext io;
-    io.session = state_.context.session;
-    if (io.session != nullptr) io.now_micros = io.session->TransactionTimestamp();
-    return sql::TextInput(types_[column], text, io);
+  // Names the line of an error of the parser, unless a row before it has an error too. PostgreSQL
+  // looks for duplicates only after it has read a batch.
+  SqlStatus FirstError(SqlStatus status) {
+    if (status.ok()) return status;
+    if (status.error().context.empty()) AddContext(parser_.line(), CurrentLineText(), &status);
+    SqlStatus earlier = Flush();
+    return earlier.ok() || earlier.sqlstate() == "23505" ? status : earlier;
   }
 
-  SqlStatus AddRow(CopyFields& fields) {
-    GiveWay(rows_.size());
-    Row row(fields.size());
-    for (size_t i = 0; i < fields.size(); i++) {
+  std::string CurrentLineText() const {
+    return parser_.line_text() ? QuotedForContext(*parser_.line_text()) : "";
+  }
+
+  void AddContext(uint64_t line, const std::string& rest, SqlStatus* error) const {
+    if (line == 0) return;
+    std::string& context = error->mutable_error().context;
+    if (!context.empty()) context += '\n';
+    context += "COPY " + insert_.table->name + ", line " + std::to_string(line) + rest;
+  }
+
+  SqlStatus AddRow(const CopyFields& fields) {
+    SQL_RETURN_IF_ERROR(state_.CheckCancel());
+    const bool binary = options_.format == binder::CopyFileFormat::kBinary;
+    Row row(types_.size());
+    for (size_t i = 0; i < row.size(); i++) {
+      const std::string& column = options_.columns[i];
+      if (i == fields.size()) return {"22P04", "missing data for column \"" + column + "\""};
       if (!fields[i].has_value()) continue;
-      auto value = ReadField(i, *fields[i]);
+      auto value = binary ? sql::BinaryInput(types_[i], *fields[i], io_)
+                          : sql::TextInput(types_[i], *fields[i], io_);
       if (!value.ok()) {
-        SqlStatus error = value.status();
-        error.mutable_error().context =
-            "COPY " + InsertOf(*plan_).table->name + ", line " + std::to_string(parser_.line()) +
-            ", column " + names_[i] +
-            (options_.format == CopyFormat::kBinary ? ""
-                                                    : ": \"" + fields[i]->substr(0, 100) + "\"");
-        return error;
+        AddContext(parser_.line(),
+                   ", column " + column + (binary ? "" : QuotedForContext(*fields[i])),
+                   &value.status());
+        return value.status();
       }
       row[i] = std::move(*value);
     }
+    batch_bytes_ += MemoryOf(row);
     rows_.push_back(std::move(row));
-    return rows_.size() < kBatchRows ? SqlStatus() : Flush();
+    origins_.push_back({parser_.line(), CurrentLineText()});
+    return rows_.size() < kCopyBatchRows && batch_bytes_ < kCopyBatchBytes ? SqlStatus() : Flush();
   }
 
   SqlStatus Flush() {
-    SQL_RETURN_IF_ERROR(state_.CheckCancel());
-    SqlStatus status = inserter_->InsertAll(rows_);
+    if (rows_.empty()) return {};
+    SqlStatus status = inserter_->InsertBatch(rows_);
+    if (!status.ok()) {
+      const Origin& origin = origins_[std::min(inserter_->failed_at(), origins_.size() - 1)];
+      AddContext(origin.line, status.sqlstate() == "23505" ? "" : origin.text, &status);
+    }
     rows_.clear();
+    origins_.clear();
+    batch_bytes_ = 0;
     return status;
   }
 
   const planner::PlanRef plan_;
+  const planner::Insert& insert_;
   const std::vector<sql::Type> types_;
-  const std::vector<std::string> names_;
-  const CopyOptions options_;
+  const binder::CopyFileOptions options_;
   ExecState state_;
   std::unique_ptr<RowInserter> inserter_;
   CopyParser parser_;
-  txn::Savepoint savepoint_ = 0;
+  const txn::Savepoint savepoint_;
+  sql::IoContext io_;
   std::vector<Row> rows_;
+  std::vector<Origin> origins_;  // parallel to rows_
+  size_t batch_bytes_ = 0;
   SqlStatus failed_;
 };
 
 }  // namespace
 
 SqlResult<std::unique_ptr<CopyIn>> CopyIn::Start(planner::PlanRef plan,
-                                                 std::vector<sql::Type> column_types,
-                                                 std::vector<std::string> column_names,
-                                                 const CopyOptions& options,
+                                                 std::vector<sql::Type> field_types,
+                                                 binder::CopyFileOptions options,
                                                  const ExecContext& context) {
-  auto copy = std::make_unique<CopyInImpl>(std::move(plan), std::move(column_types),
-                                           std::move(column_names), options, context);
+  auto copy = std::make_unique<CopyInImpl>(std::move(plan), std::move(field_types),
+                                           std::move(options), context);
   SQL_RETURN_IF_ERROR(copy->Begin());
   return std::unique_ptr<CopyIn>(std::move(copy));
 }

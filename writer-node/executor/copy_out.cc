@@ -1,48 +1,27 @@
-#include "common/sql/io.h"
+#include <utility>
+
 #include "writer-node/executor/copy.h"
+#include "writer-node/executor/copy_parse.h"
 
 namespace borealis::executor {
-
 namespace {
 
-constexpr std::string_view kBinarySignature("PGCOPY\n\377\r\n\0", 11);
-
-// Text format: backslash escapes for the delimiter, the newline and the backslash itself.
-void AppendText(std::string_view value, char delimiter, Bytes* out) {
-  for (char c : value) {
-    switch (c) {
-      case '\b':
-        *out += "\\b";
-        break;
-      case '\f':
-        *out += "\\f";
-        break;
-      case '\n':
-        *out += "\\n";
-        break;
-      case '\r':
-        *out += "\\r";
-        break;
-      case '\t':
-        *out += "\\t";
-        break;
-      case '\v':
-        *out += "\\v";
-        break;
-      case '\\':
-        *out += "\\\\";
-        break;
-      default:
-        if (c == delimiter) *out += '\\';
-        *out += c;
-    }
+// Text format: backslash escapes for control characters, the delimiter and the backslash itself.
+void AppendCopyText(std::string_view value, char delimiter, Bytes* out) {
+  constexpr std::string_view kControls = "\b\t\n\v\f\r";  // consecutive codes
+  constexpr std::string_view kLetters = "btnvfr";
+  for (const char c : value) {
+    const bool control = c >= kControls.front() && c <= kControls.back();
+    if (control || c == '\\' || c == delimiter) *out += '\\';
+    *out += control ? kLetters[static_cast<size_t>(c - kControls.front())] : c;
   }
 }
 
-void AppendCsv(std::string_view value, const CopyOptions& options, bool force, bool only_column,
-               Bytes* out) {
-  bool quote = force || value == options.null_text || (only_column && value == "\\.");
-  for (char c : value) {
+void AppendCopyCsv(std::string_view value, const binder::CopyFileOptions& options, bool force,
+                   Bytes* out) {
+  bool quote =
+      force || value == options.null_text || (options.columns.size() == 1 && value == "\\.");
+  for (const char c : value) {
     quote |= c == options.delimiter || c == options.quote || c == '\n' || c == '\r';
   }
   if (!quote) {
@@ -50,7 +29,7 @@ void AppendCsv(std::string_view value, const CopyOptions& options, bool force, b
     return;
   }
   *out += options.quote;
-  for (char c : value) {
+  for (const char c : value) {
     if (c == options.quote || c == options.escape) *out += options.escape;
     *out += c;
   }
@@ -59,71 +38,78 @@ void AppendCsv(std::string_view value, const CopyOptions& options, bool force, b
 
 }  // namespace
 
-CopyOut::CopyOut(std::vector<planner::OutputColumn> columns, CopyOptions options,
+CopyOut::CopyOut(std::vector<planner::OutputColumn> columns, binder::CopyFileOptions options,
                  const sql::IoContext& io)
-    : columns_(std::move(columns)), options_(std::move(options)), io_(io) {}
+    : columns_(std::move(columns)), options_(std::move(options)), io_(io) {
+  columns_.resize(options_.columns.size());
+  if (options_.format != binder::CopyFileFormat::kBinary) return;
+  unsent_header_ = kCopySignature;
+  PutU32BE(&unsent_header_, 0);  // flags
+  PutU32BE(&unsent_header_, 0);  // length of the header's extension
+}
+
+void CopyOut::AppendField(size_t field, std::string_view value, bool may_force, Bytes* out) const {
+  if (options_.format == binder::CopyFileFormat::kCsv) {
+    const bool force = may_force && !options_.force_quote.empty() && options_.force_quote[field];
+    AppendCopyCsv(value, options_, force, out);
+  } else {
+    AppendCopyText(value, options_.delimiter, out);
+  }
+}
+
+sql::SqlResult<Bytes> CopyOut::EndLine(Bytes line) const {
+  line += '\n';
+  if (options_.encoding == nullptr || !sql::NeedsConversion(*options_.encoding)) return line;
+  Bytes converted;
+  SQL_RETURN_IF_ERROR(sql::ConvertFromUtf8(*options_.encoding, line, &converted));
+  return converted;
+}
 
 sql::SqlResult<Bytes> CopyOut::Begin() {
   Bytes out;
-  if (options_.format == CopyFormat::kBinary) {
-    out += kBinarySignature;
-    PutU32BE(&out, 0);  // flags
-    PutU32BE(&out, 0);  // header extension
-    return out;
-  }
-  if (!options_.header) return out;
+  if (options_.header == binder::CopyHeader::kNone) return out;
   for (size_t i = 0; i < columns_.size(); i++) {
     if (i > 0) out += options_.delimiter;
-    if (options_.format == CopyFormat::kCsv) {
-      AppendCsv(columns_[i].name, options_, false, columns_.size() == 1, &out);
-    } else {
-      AppendText(columns_[i].name, options_.delimiter, &out);
-    }
+    AppendField(i, options_.columns[i], false, &out);
   }
-  out += '\n';
+  return EndLine(std::move(out));
+}
+
+sql::SqlResult<Bytes> CopyOut::EncodeTuple(const sql::Row& row) {
+  Bytes out = std::exchange(unsent_header_, {});
+  PutU8(&out, static_cast<uint8_t>(columns_.size() >> 8));
+  PutU8(&out, static_cast<uint8_t>(columns_.size()));
+  Bytes value;
+  for (size_t i = 0; i < columns_.size(); i++) {
+    if (row[i].is_null()) {
+      PutU32BE(&out, UINT32_MAX);
+      continue;
+    }
+    value.clear();
+    SQL_RETURN_IF_ERROR(sql::BinaryOutput(columns_[i].type, row[i], &value, io_));
+    PutU32BE(&out, static_cast<uint32_t>(value.size()));
+    out += value;
+  }
   return out;
 }
 
 sql::SqlResult<Bytes> CopyOut::EncodeRow(const sql::Row& row) {
+  if (options_.format == binder::CopyFileFormat::kBinary) return EncodeTuple(row);
   Bytes out;
-  if (options_.format == CopyFormat::kBinary) {
-    uint16_t count = static_cast<uint16_t>(columns_.size());
-    PutU8(&out, static_cast<uint8_t>(count >> 8));
-    PutU8(&out, static_cast<uint8_t>(count));
-    for (size_t i = 0; i < columns_.size(); i++) {
-      if (row[i].is_null()) {
-        PutU32BE(&out, UINT32_MAX);
-        continue;
-      }
-      Bytes value;
-      SQL_RETURN_IF_ERROR(sql::BinaryOutput(columns_[i].type, row[i], &value, io_));
-      PutU32BE(&out, static_cast<uint32_t>(value.size()));
-      out += value;
-    }
-    return out;
-  }
   for (size_t i = 0; i < columns_.size(); i++) {
     if (i > 0) out += options_.delimiter;
     if (row[i].is_null()) {
       out += options_.null_text;
-      continue;
-    }
-    std::string value = sql::ToText(columns_[i].type, row[i], io_);
-    if (options_.format == CopyFormat::kCsv) {
-      bool force = i < options_.force_quote.size() && options_.force_quote[i];
-      AppendCsv(value, options_, force, columns_.size() == 1, &out);
     } else {
-      AppendText(value, options_.delimiter, &out);
+      AppendField(i, sql::ToText(columns_[i].type, row[i], io_), true, &out);
     }
   }
-  out += '\n';
-  return out;
+  return EndLine(std::move(out));
 }
 
 Bytes CopyOut::End() {
-  Bytes out;
-  if (options_.format == CopyFormat::kBinary) out += "\377\377";
-  return out;
+  if (options_.format != binder::CopyFileFormat::kBinary) return {};
+  return std::exchange(unsent_header_, {}) + "\377\377";
 }
 
 }  // namespace borealis::executor

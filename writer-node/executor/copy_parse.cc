@@ -1,16 +1,25 @@
 #include "writer-node/executor/copy_parse.h"
 
+#include <utility>
+
 namespace borealis::executor {
 
+using sql::SqlResult;
 using sql::SqlStatus;
 
 namespace {
 
-constexpr size_t kRowBytesMax = 256u << 20;
-constexpr std::string_view kBinarySignature("PGCOPY\n\377\r\n\0", 11);
+constexpr size_t kCopyRowBytesMax = 256u << 20;
 
-SqlStatus BadFormat(std::string message) {
-  return SqlStatus("22P04", std::move(message));
+SqlStatus BadCopyFormat(std::string message) {
+  return {"22P04", std::move(message)};
+}
+
+SqlStatus StrayNewline(char c, bool csv) {
+  const std::string name = c == '\r' ? "carriage return" : "newline";
+  const std::string means = csv ? "quoted CSV field" : c == '\r' ? "\"\\r\"" : "\"\\n\"";
+  return BadCopyFormat((csv ? "unquoted " : "literal ") + name + " found in data")
+      .WithHint("Use " + means + " to represent " + name + ".");
 }
 
 int HexValue(char c) {
@@ -20,24 +29,13 @@ int HexValue(char c) {
   return -1;
 }
 
-// What follows a backslash in the text format, from line[*at]; moves *at past it.
+// Returns what follows a backslash in the text format, from line[*at], and moves *at past it.
 char Unescape(ByteView line, size_t* at) {
-  char c = line[(*at)++];
-  switch (c) {
-    case 'b':
-      return '\b';
-    case 'f':
-      return '\f';
-    case 'n':
-      return '\n';
-    case 'r':
-      return '\r';
-    case 't':
-      return '\t';
-    case 'v':
-      return '\v';
-    default:
-      break;
+  constexpr std::string_view kLetters = "bfnrtv";
+  constexpr std::string_view kControls = "\b\f\n\r\t\v";
+  const char c = line[(*at)++];
+  if (const size_t letter = kLetters.find(c); letter != std::string_view::npos) {
+    return kControls[letter];
   }
   if (c >= '0' && c <= '7') {
     int value = c - '0';
@@ -57,205 +55,207 @@ char Unescape(ByteView line, size_t* at) {
 }  // namespace
 
 SqlStatus CopyParser::Data(ByteView bytes) {
-  if (ended_) return {};
-  buffer_ += bytes;
-  SqlStatus status = options_.format == CopyFormat::kBinary ? TakeTuples() : TakeLines(false);
-  if (!status.ok()) return status;
-  if (buffer_.size() > kRowBytesMax) {
-    return SqlStatus("54000", "a row of COPY data is longer than 256 MiB");
+  if (options_.format == binder::CopyFileFormat::kBinary) {
+    buffer_ += bytes;
+    SQL_RETURN_IF_ERROR(TakeTuples(false));
+  } else {
+    SQL_RETURN_IF_ERROR(TakeText(bytes, false));
   }
-  return {};
+  if (ended_ || buffer_.size() <= kCopyRowBytesMax) return {};
+  return {"54000", "a row of COPY data is longer than 256 MiB"};
 }
 
 SqlStatus CopyParser::Finish() {
-  if (ended_) return {};
-  if (options_.format == CopyFormat::kBinary) {
-    return BadFormat("unexpected EOF in COPY data");
-  }
-  return TakeLines(true);
+  return options_.format == binder::CopyFileFormat::kBinary ? TakeTuples(true) : TakeText({}, true);
 }
 
-// In csv a newline inside quotes belongs to the value. A doubled quote flips the state twice; an
-// escape other than the quote hides the character after it.
-size_t CopyParser::FindLineEnd(size_t from, bool at_end) {
-  size_t i = std::max(from, scanned_);
-  for (; i < buffer_.size(); i++) {
-    char c = buffer_[i];
-    if (options_.format == CopyFormat::kCsv) {
-      if (in_quotes_ && c == options_.escape && options_.escape != options_.quote) {
-        if (i + 1 >= buffer_.size()) break;
-        i++;
-        continue;
+// The lines before bytes that do not convert are taken first, so that the error names their line.
+SqlStatus CopyParser::TakeText(ByteView bytes, bool at_end) {
+  if (ended_) return {};
+  const sql::Encoding& encoding =
+      options_.encoding == nullptr ? sql::Utf8Encoding() : *options_.encoding;
+  unconverted_ += bytes;
+  const size_t complete =
+      at_end ? unconverted_.size() : sql::CompleteCharactersLength(encoding, unconverted_);
+  SqlStatus converted =
+      sql::ConvertToUtf8(encoding, ByteView(unconverted_).substr(0, complete), &buffer_);
+  unconverted_.erase(0, complete);
+  // The bad character counts as any other for what needs to look ahead.
+  if (!converted.ok()) buffer_ += "????";
+  SQL_RETURN_IF_ERROR(TakeLines(at_end && converted.ok()));
+  return ended_ ? SqlStatus() : std::move(converted);
+}
+
+SqlResult<std::optional<CopyParser::LineEnd>> CopyParser::EndAtNewline(size_t at, bool at_end) {
+  Newline found = Newline::kLf;
+  if (buffer_[at] == '\r') {
+    const bool may_pair = newline_ == Newline::kUnknown || newline_ == Newline::kCrLf;
+    if (may_pair && at + 1 == buffer_.size() && !at_end) return std::optional<LineEnd>();
+    found = may_pair && buffer_[at + 1] == '\n' ? Newline::kCrLf : Newline::kCr;
+  }
+  if (newline_ == Newline::kUnknown) newline_ = found;
+  if (found != newline_) return StrayNewline(buffer_[at], csv());
+  return std::optional(LineEnd{at, at + (found == Newline::kCrLf ? 2 : 1)});
+}
+
+// Requires "\." at `at`, and after it two more bytes or the end of the data. In CSV anything but a
+// newline after it makes it data.
+SqlResult<bool> CopyParser::IsEndMarker(size_t at) const {
+  ByteView rest = ByteView(buffer_).substr(at + 2);
+  if (rest.empty()) return true;
+  const auto mismatch = [] {
+    return BadCopyFormat("end-of-copy marker does not match previous newline style");
+  };
+  if (newline_ == Newline::kCrLf) {
+    if (rest[0] == '\n' && !csv()) return mismatch();
+    rest = rest[0] == '\r' ? rest.substr(1) : ByteView();
+  }
+  if (rest.empty() || (rest[0] != '\r' && rest[0] != '\n')) {
+    if (csv()) return false;
+    return BadCopyFormat("end-of-copy marker corrupt");
+  }
+  if (newline_ != Newline::kUnknown && (rest[0] == '\r') != (newline_ == Newline::kCr)) {
+    return mismatch();
+  }
+  return true;
+}
+
+// In CSV a newline inside quotes belongs to the value. A doubled quote flips the state twice; an
+// escape other than the quote hides a quote or an escape after it.
+SqlResult<std::optional<CopyParser::LineEnd>> CopyParser::FindLineEnd(size_t from, bool at_end) {
+  const std::optional<LineEnd> more_needed;
+  const auto lacks = [&](size_t bytes) { return !at_end && scanned_ + bytes >= buffer_.size(); };
+  for (; scanned_ < buffer_.size(); scanned_++) {
+    const char c = buffer_[scanned_];
+    if (c == '\\' && (!csv() || scanned_ == from)) {
+      if (lacks(1) || (buffer_[scanned_ + 1] == '.' && lacks(3))) return more_needed;
+      if (buffer_[scanned_ + 1] == '.') {
+        SQL_ASSIGN_OR_RETURN(const bool marker, IsEndMarker(scanned_));
+        if (marker) return std::optional(LineEnd{scanned_, buffer_.size(), true});
       }
-      if (c == options_.quote) in_quotes_ = !in_quotes_;
-    } else if (c == '\\') {
-      if (i + 1 >= buffer_.size()) break;
-      i++;
-      continue;
+      if (!csv()) scanned_++;
     }
-    if (c == '\n' && !in_quotes_) {
-      scanned_ = i + 1;
-      return i;
+    if (in_quotes_ && c == options_.escape && c != options_.quote) {
+      if (lacks(1)) return more_needed;
+      if (buffer_[scanned_ + 1] == options_.quote || buffer_[scanned_ + 1] == c) scanned_++;
+    } else if (csv() && c == options_.quote) {
+      in_quotes_ = !in_quotes_;
+    } else if (in_quotes_) {
+      if (c == (newline_ == Newline::kLf ? '\n' : '\r')) line_++;
+    } else if (c == '\n' || c == '\r') {
+      return EndAtNewline(scanned_, at_end);
     }
   }
-  scanned_ = i;
-  return at_end && from < buffer_.size() ? buffer_.size() : Bytes::npos;
+  if (!at_end || from == buffer_.size()) return more_needed;
+  return std::optional(LineEnd{buffer_.size(), buffer_.size()});
 }
 
 SqlStatus CopyParser::TakeLines(bool at_end) {
   size_t from = 0;
   while (!ended_) {
-    size_t end = FindLineEnd(from, at_end);
-    if (end == Bytes::npos) break;
-    if (end == buffer_.size() && in_quotes_) return BadFormat("unterminated CSV quoted field");
-    ByteView line = ByteView(buffer_).substr(from, end - from);
-    if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
-    SQL_RETURN_IF_ERROR(Line(line));
-    line_++;
-    from = std::min(end + 1, buffer_.size());
-    scanned_ = from;
+    SQL_ASSIGN_OR_RETURN(const auto found, FindLineEnd(from, at_end));
+    if (!found) break;
+    ended_ = found->marker;
+    if (found->end > from || !ended_) {
+      line_text_ = ByteView(buffer_).substr(from, found->end - from);
+      SQL_RETURN_IF_ERROR(TakeLine(*line_text_));
+      line_text_.reset();
+      line_++;
+    }
+    from = scanned_ = found->next;
   }
   scanned_ -= from;
   buffer_.erase(0, from);
+  // An empty file has an empty header.
+  if ((at_end || ended_) && options_.header == binder::CopyHeader::kMatch && !header_seen_) {
+    line_text_ = "";
+    return TakeLine("");
+  }
   return {};
 }
 
-SqlStatus CopyParser::Line(ByteView line) {
-  if (line == "\\.") {
-    ended_ = true;
-    return {};
+SqlStatus CopyParser::TakeLine(ByteView line) {
+  const bool header =
+      options_.header != binder::CopyHeader::kNone && !std::exchange(header_seen_, true);
+  if (header && options_.header != binder::CopyHeader::kMatch) return {};
+  const size_t columns = options_.columns.size();
+  fields_.clear();
+  if (columns > 0 || !line.empty()) SQL_RETURN_IF_ERROR(csv() ? SplitCsv(line) : SplitText(line));
+  if (header) return MatchHeader();
+  if (fields_.size() > columns) return BadCopyFormat("extra data after last expected column");
+  for (size_t i = 0; i < fields_.size(); i++) {
+    if (!fields_[i] && !options_.force_not_null.empty() && options_.force_not_null[i]) {
+      fields_[i] = options_.null_text;
+    } else if (!options_.force_null.empty() && options_.force_null[i] &&
+               fields_[i] == options_.null_text) {
+      fields_[i].reset();
+    }
   }
-  if (options_.header && !std::exchange(header_seen_, true)) return {};
-  CopyFields fields;
-  if (options_.format == CopyFormat::kCsv) {
-    SQL_RETURN_IF_ERROR(SplitCsv(line, &fields));
-  } else {
-    SplitText(line, &fields);
-  }
-  if (columns_ == 0 && fields.size() == 1 && line.empty()) fields.clear();
-  if (fields.size() > columns_) return BadFormat("extra data after last expected column");
-  if (fields.size() < columns_)
-    return BadFormat("missing data for column " + std::to_string(fields.size() + 1));
-  return on_row_(fields);
+  return on_row_(fields_);
 }
 
-void CopyParser::SplitText(ByteView line, CopyFields* fields) const {
-  size_t at = 0;
-  for (;;) {
+SqlStatus CopyParser::MatchHeader() const {
+  if (fields_.size() != options_.columns.size()) {
+    return BadCopyFormat("wrong number of fields in header line: got " +
+                         std::to_string(fields_.size()) + ", expected " +
+                         std::to_string(options_.columns.size()));
+  }
+  for (size_t i = 0; i < fields_.size(); i++) {
+    if (fields_[i] == options_.columns[i]) continue;
+    const std::string got = fields_[i] ? "\"" + *fields_[i] + "\""
+                                       : "null value (\"" + options_.null_text + "\")";
+    return BadCopyFormat("column name mismatch in header line field " + std::to_string(i + 1) +
+                         ": got " + got + ", expected \"" + options_.columns[i] + "\"");
+  }
+  return {};
+}
+
+SqlStatus CopyParser::SplitText(ByteView line) {
+  for (size_t at = 0; at <= line.size(); at++) {
     std::string value;
     const size_t start = at;
+    bool may_be_invalid = false;
     while (at < line.size() && line[at] != options_.delimiter) {
       char c = line[at++];
-      if (c == '\\' && at < line.size()) c = Unescape(line, &at);
+      if (c == '\\') {
+        if (at == line.size()) break;
+        c = Unescape(line, &at);
+        may_be_invalid |= static_cast<signed char>(c) <= 0;
+      }
       value += c;
     }
-    // NULL is recognised before escapes are: "\N" is not "\\N".
+    // NULL is recognized before escapes are: "\N" is not "\\N".
     if (line.substr(start, at - start) == options_.null_text) {
-      fields->push_back(std::nullopt);
-    } else {
-      fields->push_back(std::move(value));
+      fields_.emplace_back();
+      continue;
     }
-    if (at >= line.size()) return;
-    at++;
-    if (at == line.size()) {
-      fields->push_back(options_.null_text.empty() ? std::nullopt : std::optional<std::string>(""));
-      return;
-    }
+    std::string checked;
+    if (may_be_invalid) SQL_RETURN_IF_ERROR(ConvertToUtf8(sql::Utf8Encoding(), value, &checked));
+    fields_.emplace_back(std::move(value));
   }
+  return {};
 }
 
-SqlStatus CopyParser::SplitCsv(ByteView line, CopyFields* fields) const {
-  size_t at = 0;
-  for (;;) {
+SqlStatus CopyParser::SplitCsv(ByteView line) {
+  for (size_t at = 0; at <= line.size(); at++) {
     std::string value;
     bool quoted = false;
     bool in_quotes = false;
-    while (at < line.size()) {
-      char c = line[at];
-      if (in_quotes) {
-        bool escapes = c == options_.escape && at + 1 < line.size() &&
-                       (line[at + 1] == options_.quote || line[at + 1] == options_.escape);
-        if (escapes) {
-          value += line[at + 1];
-          at += 2;
-          continue;
-        }
-        if (c == options_.quote) {
-          in_quotes = false;
-          at++;
-          continue;
-        }
+    for (; at < line.size() && (in_quotes || line[at] != options_.delimiter); at++) {
+      if (in_quotes && line[at] == options_.escape && at + 1 < line.size() &&
+          (line[at + 1] == options_.quote || line[at + 1] == options_.escape)) {
+        value += line[++at];
+      } else if (line[at] == options_.quote) {
+        quoted = true;
+        in_quotes = !in_quotes;
       } else {
-        if (c == options_.delimiter) break;
-        if (c == options_.quote) {
-          quoted = in_quotes = true;
-          at++;
-          continue;
-        }
+        value += line[at];
       }
-      value += c;
-      at++;
     }
-    if (in_quotes) return BadFormat("unterminated CSV quoted field");
-    if (!quoted && value == options_.null_text) {
-      fields->push_back(std::nullopt);
-    } else {
-      fields->push_back(std::move(value));
-    }
-    if (at >= line.size()) return {};
-    at++;
-    if (at == line.size()) {
-      fields->push_back(options_.null_text.empty() ? std::nullopt : std::optional<std::string>(""));
-      return {};
-    }
+    if (in_quotes) return BadCopyFormat("unterminated CSV quoted field");
+    fields_.emplace_back();
+    if (quoted || value != options_.null_text) fields_.back() = std::move(value);
   }
-}
-
-SqlStatus CopyParser::TakeTuples() {
-  if (!header_seen_) {
-    constexpr size_t kHeaderBytes = 19;
-    if (buffer_.size() < kHeaderBytes) return {};
-    if (!buffer_.starts_with(kBinarySignature)) {
-      return BadFormat("COPY file signature not recognized");
-    }
-    if ((GetU32BE(buffer_.data() + 11) >> 16) != 0) {
-      return BadFormat("unrecognized critical flags in COPY file header");
-    }
-    size_t extension = GetU32BE(buffer_.data() + 15);
-    if (extension > kRowBytesMax) return BadFormat("invalid COPY file header (wrong length)");
-    if (buffer_.size() < kHeaderBytes + extension) return {};
-    buffer_.erase(0, kHeaderBytes + extension);
-    header_seen_ = true;
-  }
-  size_t done = 0;
-  for (;;) {
-    ByteReader in(ByteView(buffer_).substr(done));
-    uint16_t count = __builtin_bswap16(in.U16());
-    if (!in.ok()) break;
-    if (count == 0xFFFF) {
-      ended_ = true;
-      break;
-    }
-    if (count != columns_) {
-      return BadFormat("row field count is " + std::to_string(count) + ", expected " +
-                       std::to_string(columns_));
-    }
-    CopyFields fields;
-    for (size_t i = 0; i < columns_ && in.ok(); i++) {
-      uint32_t length = in.U32BE();
-      if (length == UINT32_MAX) {
-        fields.push_back(std::nullopt);
-        continue;
-      }
-      if (length > kRowBytesMax) return BadFormat("invalid field size");
-      fields.emplace_back(std::string(in.Take(length)));
-    }
-    if (!in.ok()) break;  // not all there yet
-    SQL_RETURN_IF_ERROR(on_row_(fields));
-    line_++;
-    done = buffer_.size() - in.left();
-  }
-  buffer_.erase(0, done);
   return {};
 }
 

@@ -7,46 +7,74 @@
 #include <vector>
 
 #include "common/base/bytes.h"
-#include "writer-node/executor/copy.h"
+#include "common/sql/error.h"
+#include "writer-node/binder/copy_options.h"
 
 namespace borealis::executor {
 
-// A field: none = NULL. In the binary format the bytes of the value, else its text.
+inline constexpr std::string_view kCopySignature("PGCOPY\n\377\r\n\0", 11);
+
+// A field: none = NULL. In the binary format the bytes of the value, else its text in UTF-8.
 using CopyFields = std::vector<std::optional<std::string>>;
 
 class CopyParser {
  public:
-  // Called for each row, in order.
-  using OnRow = std::function<sql::SqlStatus(CopyFields& fields)>;
+  // Called for each row, in order. A row may have fewer fields than there are columns.
+  using OnRow = std::function<sql::SqlStatus(const CopyFields& fields)>;
 
-  CopyParser(const CopyOptions& options, size_t columns, OnRow on_row)
-      : options_(options), columns_(columns), on_row_(std::move(on_row)) {}
+  // Borrows the options.
+  CopyParser(const binder::CopyFileOptions& options, OnRow on_row)
+      : options_(options), on_row_(std::move(on_row)) {}
 
-  // Takes bytes in any pieces. 22P04 for what is no row of the format, 54000 for a row above 256
-  // MiB.
+  // Takes bytes in any pieces. 22P04 for what is no row of the format, 22021 for bytes that are not
+  // of the encoding, 54000 for a row above 256 MiB.
   sql::SqlStatus Data(ByteView bytes);
-  // The end of the data: a last line without a newline counts; half a row does not (22P04).
+  // Ends the data: a last line without a newline counts; half a row does not (22P04).
   sql::SqlStatus Finish();
-  // 1-based, of the row being read: for CONTEXT.
+
+  // Returns the number, from 1, of the line in which the current row ends; 0 in a binary header.
   uint64_t line() const { return line_; }
+  // Returns the text of the current row, once all of it has arrived. Valid during OnRow and after
+  // an error.
+  std::optional<std::string_view> line_text() const { return line_text_; }
 
  private:
-  sql::SqlStatus TakeLines(bool at_end);
-  // The end of the row that starts at `from`: position of its newline, npos when it is not all
-  // there.
-  size_t FindLineEnd(size_t from, bool at_end);
-  sql::SqlStatus Line(ByteView line);
-  void SplitText(ByteView line, CopyFields* fields) const;
-  sql::SqlStatus SplitCsv(ByteView line, CopyFields* fields) const;
-  sql::SqlStatus TakeTuples();
+  // The first line decides which one the data uses.
+  enum class Newline : uint8_t { kUnknown, kLf, kCr, kCrLf };
+  // Where a row ends and the next one starts, as offsets in buffer_.
+  struct LineEnd {
+    size_t end = 0;
+    size_t next = 0;
+    bool marker = false;  // the end-of-data marker follows
+  };
 
-  const CopyOptions& options_;
-  const size_t columns_;
+  bool csv() const { return options_.format == binder::CopyFileFormat::kCsv; }
+  sql::SqlStatus TakeText(ByteView bytes, bool at_end);
+  sql::SqlStatus TakeLines(bool at_end);
+  // These return none if more data is needed to tell.
+  sql::SqlResult<std::optional<LineEnd>> FindLineEnd(size_t from, bool at_end);
+  sql::SqlResult<std::optional<LineEnd>> EndAtNewline(size_t at, bool at_end);
+  sql::SqlResult<bool> IsEndMarker(size_t at) const;
+  sql::SqlStatus TakeLine(ByteView line);
+  sql::SqlStatus MatchHeader() const;
+  sql::SqlStatus SplitText(ByteView line);
+  sql::SqlStatus SplitCsv(ByteView line);
+  // copy_parse_binary.cc
+  sql::SqlStatus TakeBinaryHeader(bool at_end);
+  sql::SqlStatus TakeTuples(bool at_end);
+  // Returns the size of the tuple at the start of `data`; 0 if not all of it is there.
+  sql::SqlResult<size_t> SplitTuple(ByteView data);
+
+  const binder::CopyFileOptions& options_;
   OnRow on_row_;
+  Bytes unconverted_;  // the start of a character
   Bytes buffer_;
-  uint64_t line_ = 1;
+  CopyFields fields_;
+  uint64_t line_ = options_.format == binder::CopyFileFormat::kBinary ? 0 : 1;
+  std::optional<std::string_view> line_text_;
+  Newline newline_ = Newline::kUnknown;
   bool header_seen_ = false;
-  bool ended_ = false;  // "\." or the binary trailer: the rest is ignored, as PostgreSQL does
+  bool ended_ = false;  // by the end-of-data marker or the binary trailer
   // Where FindLineEnd stopped looking, so that a long row is looked at once.
   size_t scanned_ = 0;
   bool in_quotes_ = false;

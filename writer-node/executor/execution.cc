@@ -1,6 +1,7 @@
 // The top of an execution: streaming for what only reads, run-to-the-end with its two reasons to
 // run again for what changes or locks rows.
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/executor/dml.h"
 #include "writer-node/executor/point_keys.h"
 #include "writer-node/executor/state.h"
 
@@ -15,17 +16,15 @@ constexpr int kTurnsMax = 64;
 // The scan of an UPDATE or DELETE by whole primary keys, whose rows can be locked before they are
 // read; else null.
 const planner::PointGet* PointTarget(const planner::Plan& plan) {
-  const planner::PlanNode* node = plan.root.get();
-  while (node->kind == planner::NodeKind::kProject) {
-    node = static_cast<const planner::Project*>(node)->child.get();
-  }
-  if (node->kind != planner::NodeKind::kUpdate && node->kind != planner::NodeKind::kDelete) {
+  const planner::DmlNode* dml = MainDmlNode(plan);
+  if (dml == nullptr || dml->child->kind != planner::NodeKind::kPointGet ||
+      (dml->kind != planner::NodeKind::kUpdate && dml->kind != planner::NodeKind::kDelete)) {
     return nullptr;
   }
-  const auto& dml = static_cast<const planner::DmlNode&>(*node);
-  if (dml.child == nullptr || dml.child->kind != planner::NodeKind::kPointGet) return nullptr;
-  const auto* get = static_cast<const planner::PointGet*>(dml.child.get());
-  return get->table == dml.table && get->index == dml.table->primary.id ? get : nullptr;
+  const auto* get = static_cast<const planner::PointGet*>(dml->child.get());
+  // The keys of a statement with WITH may need what that has not computed yet.
+  if (dml != plan.root.get() || get->table != dml->table) return nullptr;
+  return get->index == dml->table->primary.id ? get : nullptr;
 }
 
 // Whether an UPDATE changes a key is known once the row was read. It then takes UPDATE as well, and
@@ -66,7 +65,9 @@ struct Execution::Impl {
 
   // Runs until the statement stands on a snapshot that it may answer from.
   SqlStatus RunWithTurns() {
-    start_local = state.context.auto_commit && plan->point_access_only;
+    // Whether the items of a WITH have written does not show in the statement's answer.
+    const bool answer_tells = !plan->modifying_ctes;
+    start_local = state.context.auto_commit && plan->point_access_only && answer_tells;
     state.txn().BeginStatement(
         {.start_local = start_local, .ask_ahead = ask_ahead, .begun = state.context.begun});
     for (int turn = 0; turn < kTurnsMax; turn++) {
@@ -76,7 +77,7 @@ struct Execution::Impl {
         state.txn().RestartStatement();
         continue;
       }
-      const bool nothing = state.rows_affected == 0 && rows.empty();
+      const bool nothing = answer_tells && state.rows_affected == 0 && rows.empty();
       // What SKIP LOCKED left out may have changed in a way that still fits. It is looked at again
       // only before "nothing" is answered: where many take from one queue, some row has always just
       // changed.
@@ -137,7 +138,7 @@ struct Execution::Impl {
     Row row;
     for (;;) {
       SQL_ASSIGN_OR_RETURN(bool more, root->Next(&row));
-      if (!more) return {};
+      if (!more) return state.changes == nullptr ? SqlStatus() : state.changes->Finish();
       SQL_RETURN_IF_ERROR(state.Charge(MemoryOf(row)));
       rows.push_back(row);
     }

@@ -33,6 +33,10 @@
 #include "writer-node/planner/plan.h"
 #include "writer-node/txn/txn.h"
 
+namespace borealis::planner {
+struct Profile;
+}  // namespace borealis::planner
+
 namespace borealis::executor {
 
 // What an execution borrows from its session, for its whole life.
@@ -55,6 +59,9 @@ struct ExecContext {
   bool begun = false;
   size_t memory_max = 256u << 20;  // of hash tables, sorts and kept rows; then 53200
   int extra_float_digits = 1;
+  size_t work_mem = 4u << 20;
+  std::string temp_directory = {};      // for spill files; empty: nothing spills
+  planner::Profile* profile = nullptr;  // of EXPLAIN ANALYZE
 };
 
 class Execution {

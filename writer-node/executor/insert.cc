@@ -1,155 +1,119 @@
+// The operator for INSERT, with ON CONFLICT.
+#include <algorithm>
+#include <unordered_set>
+
 #include "writer-node/executor/dml.h"
-#include "writer-node/executor/give_way.h"
 #include "writer-node/executor/insert_rows.h"
 
 namespace borealis::executor {
-
 namespace {
 
 // Rows that are locked, looked up and written together.
-constexpr size_t kBatchRows = 1024;
+constexpr size_t kInsertBatchRows = 1024;
 
 class InsertOp final : public DmlOp, public RowInserter {
  public:
-  InsertOp(ExecState* state, const planner::Insert& node) : DmlOp(state, node), insert_(node) {
-    for (const catalog::IndexDescriptor& index : table().secondary) touched_.push_back(&index);
-  }
+  InsertOp(ExecState* state, const planner::Insert& node) : DmlOp(state, node), insert_(node) {}
 
-  SqlStatus InsertAll(const std::vector<Row>& inputs) override {
-    // ON CONFLICT must see each row it inserted itself, so it goes row by row.
-    const size_t step = insert_.on_conflict == planner::ConflictAction::kError ? kBatchRows : 1;
-    for (size_t from = 0; from < inputs.size(); from += step) {
-      size_t to = std::min(inputs.size(), from + step);
-      std::vector<Row> rows;
-      for (size_t i = from; i < to; i++) {
-        GiveWay(i - from);
-        SQL_ASSIGN_OR_RETURN(Row row, NewRow(inputs[i]));
-        rows.push_back(std::move(row));
+  // The error is that of the first row that has one, as if they were inserted one by one.
+  SqlStatus InsertBatch(std::span<const Row> inputs) override {
+    std::vector<RowChange> changes;
+    std::vector<size_t> sources;  // positions in `inputs`, parallel to `changes`
+    SqlStatus invalid;
+    for (failed_at_ = 0; failed_at_ < inputs.size(); ++failed_at_) {
+      SqlResult<Row> row = NewRow(inputs[failed_at_]);
+      if (!row.ok()) {
+        invalid = row.status();
+        break;
       }
-      SQL_RETURN_IF_ERROR(step == 1 ? InsertOrResolve(rows[0], inputs[from])
-                                    : InsertBatch(rows, inputs, from));
+      if (row->empty()) continue;
+      changes.push_back({{}, std::move(*row)});
+      sources.push_back(failed_at_);
+    }
+    if (state_->txn().failure() != txn::FailureKind::kNone && !invalid.ok()) return invalid;
+    if (SqlStatus written = writer_.Apply(changes); !written.ok()) {
+      failed_at_ = sources[std::min(writer_.failed_at(), sources.size() - 1)];
+      return written;
+    }
+    SQL_RETURN_IF_ERROR(invalid);
+    for (size_t i = 0; i < changes.size(); ++i) {
+      SQL_RETURN_IF_ERROR(Return(changes[i].after, inputs[sources[i]]));
     }
     return {};
   }
 
-  SqlStatus CheckForeignKeys() override {
-    std::vector<RowChange> changes;
-    for (const Written& row : written_) {
-      changes.push_back({row.before.empty() ? nullptr : &row.before, &row.after});
-    }
-    SQL_RETURN_IF_ERROR(CheckOutbound(state_, node_, changes));
-    return CheckInbound(state_, node_, changes);
-  }
-
-  uint64_t count() const override { return state_->rows_affected; }
-
- protected:
-  SqlStatus Run() override {
-    written_.clear();
-    SQL_ASSIGN_OR_RETURN(std::vector<Row> inputs, ChildRows());
-    SQL_RETURN_IF_ERROR(InsertAll(inputs));
-    SQL_RETURN_IF_ERROR(WriteHeldBack());
-    return CheckForeignKeys();
-  }
+  size_t failed_at() const override { return failed_at_; }
 
  private:
-  SqlResult<Row> NewRow(const Row& input) {
-    Row row(table().columns.size());
-    for (size_t i = 0; i < row.size(); i++) {
-      if (insert_.values[i] == nullptr) {
-        SQL_ASSIGN_OR_RETURN_BASE(int64_t id, state_->context.catalog->NewRowId());
-        row[i] = Datum::Int(id);
-        continue;
-      }
-      SQL_RETURN_IF_ERROR(sql::EvalInto(*insert_.values[i], state_->eval, input.data(), &row[i]));
+  SqlStatus Run(std::vector<Row> inputs) override {
+    if (node_.reads_between_writes) StatementChanges::Of(state_).HoldBackWrites();
+    if (insert_.on_conflict != planner::ConflictAction::kError) {
+      // Each row must see those before it.
+      for (const Row& input : inputs) SQL_RETURN_IF_ERROR(InsertOrResolve(input));
+      return {};
     }
-    SQL_RETURN_IF_ERROR(CheckRow(row));
+    for (size_t from = 0; from < inputs.size(); from += kInsertBatchRows) {
+      const size_t count = std::min(kInsertBatchRows, inputs.size() - from);
+      SQL_RETURN_IF_ERROR(InsertBatch(std::span(inputs).subspan(from, count)));
+    }
+    return {};
+  }
+
+  // Returns an empty row if the filter rejects it.
+  SqlResult<Row> NewRow(const Row& input) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    Row row(table().columns.size());
+    SQL_RETURN_IF_ERROR(Assign(insert_.set, input, &row));
+    SQL_ASSIGN_OR_RETURN(const bool wanted, state_->Passes(insert_.filter, row));
+    if (!wanted) return Row();
+    SQL_RETURN_IF_ERROR(writer_.Complete(&row));
     return row;
   }
 
-  // The primary key and every unique entry of a new row.
-  std::vector<NewKey> KeysOf(const Row& row) {
-    std::vector<NewKey> keys{{codec().PrimaryKey(row.data()), &table().primary, &row}};
-    for (const catalog::IndexDescriptor& index : table().secondary) {
-      catalog::IndexEntry entry = codec().Entry(index, row.data());
-      if (entry.exclusive) keys.push_back({std::move(entry.key), &index, &row});
-    }
-    return keys;
-  }
-
-  SqlStatus InsertBatch(const std::vector<Row>& rows, const std::vector<Row>& inputs, size_t from) {
-    std::vector<NewKey> keys;
-    for (const Row& row : rows) {
-      for (NewKey& key : KeysOf(row)) keys.push_back(std::move(key));
-    }
-    SQL_RETURN_IF_ERROR(RequireFree(keys));
-    for (size_t i = 0; i < rows.size(); i++) {
-      GiveWay(i);
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_RETURN_IF_ERROR(WriteNew(rows[i]));
-      SQL_RETURN_IF_ERROR(Return(rows[i], inputs[from + i]));
-      SQL_RETURN_IF_ERROR(Remember({}, rows[i]));
-    }
-    return {};
-  }
-
-  SqlStatus Remember(Row before, const Row& after) {
-    if (insert_.outbound.empty() && (before.empty() || insert_.inbound.empty())) return {};
-    SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(before) + MemoryOf(after)));
-    written_.push_back({std::move(before), after});
-    return {};
-  }
-
-  // One row, with INSERT ... ON CONFLICT.
-  SqlStatus InsertOrResolve(const Row& row, const Row& input) {
-    std::vector<NewKey> keys = KeysOf(row);
+  SqlStatus InsertOrResolve(const Row& input) {
+    SQL_ASSIGN_OR_RETURN(Row row, NewRow(input));
+    SQL_ASSIGN_OR_RETURN(std::vector<UniqueKey> keys, writer_.UniqueKeysOf(row));
+    std::erase_if(keys, [this](const UniqueKey& key) {
+      const std::vector<IndexId>& arbiters = insert_.arbiters;
+      return std::find(arbiters.begin(), arbiters.end(), key.index->id) == arbiters.end();
+    });
+    txn::Txn& txn = state_->txn();
+    const txn::Savepoint before_locks = txn.SetSavepoint();
     std::vector<Bytes> bytes;
-    const txn::Savepoint before = txn().SetSavepoint();
-    for (const NewKey& key : keys) {
+    for (const UniqueKey& key : keys) {
       // This is enough against others that insert it, and if it is there, leaves it to foreign
       // keys. Writing a new row takes UPDATE.
-      auto locked = txn().Lock(key.key, txn::AccessKind::kNoKeyUpdate);
-      if (!locked.ok()) return state_->TxnError(locked.status());
+      SQL_RETURN_IF_ERROR(
+          state_->TxnError(txn.Lock(key.key, txn::AccessKind::kNoKeyUpdate).status()));
       bytes.push_back(key.key);
     }
-    auto found = txn().MultiGet(bytes);
-    if (!found.ok()) return state_->TxnError(found.status());
+    const auto stored = txn.MultiGet(bytes);
+    if (!stored.ok()) return state_->TxnError(stored.status());
     for (size_t i = 0; i < keys.size(); i++) {
-      if (const std::optional<Bytes>* own = HeldBack(bytes[i])) (*found)[i] = *own;
-    }
-    // The conflict target first: a row that exists under it is the conflict that was asked about,
-    // whichever other keys the same row (or another) holds.
-    for (size_t i = 0; i < keys.size(); i++) {
-      if (!(*found)[i].has_value()) continue;
-      bool decides =
-          !insert_.conflict_index.has_value() || *insert_.conflict_index == keys[i].index->id;
-      if (!decides) continue;
+      const std::optional<Bytes>* own = StatementChanges::Of(state_).HeldBack(bytes[i]);
+      const std::optional<Bytes>& value = own != nullptr ? *own : (*stored)[i];
+      if (!value.has_value()) continue;
       if (insert_.on_conflict == planner::ConflictAction::kNothing) {
         // Others may change and delete it: as in PostgreSQL it is not locked.
-        txn().RollbackTo(before);
+        txn.RollbackTo(before_locks);
         return state_->CertifyReads(node_, {bytes[i]});
       }
-      SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(keys[i], *(*found)[i]));
+      SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(keys[i], *value));
       return UpdateExisting(std::move(existing), row, input);
     }
-    for (size_t i = 0; i < keys.size(); i++) {
-      if ((*found)[i].has_value()) return DuplicateKey(keys[i]);
-    }
-    SQL_RETURN_IF_ERROR(WriteNew(row));
-    written_keys_.insert(keys[0].key);
-    SQL_RETURN_IF_ERROR(Return(row, input));
-    return Remember({}, row);
+    return Write({{}, std::move(row)}, input);
   }
 
-  // The row that has a key which is taken; `value` is what stands under that key.
-  SqlResult<Row> ExistingRow(const NewKey& key, const Bytes& value) {
+  // Returns the row that has a key which is taken; `value` is what is stored under that key.
+  SqlResult<Row> ExistingRow(const UniqueKey& key, const Bytes& value) {
+    const catalog::TableCodec& codec = writer_.codec();
     Bytes row_key = key.key;
     Bytes row_bytes = value;
     if (!key.index->primary) {
       SQL_ASSIGN_OR_RETURN_BASE(row_key,
-                                codec().RowKeyOf(codec().index(key.index->id), key.key, value));
+                                codec.RowKeyOf(codec.index(key.index->id), key.key, value));
     }
-    if (written_keys_.contains(row_key)) {
+    if (written_keys_.contains(row_key) || ChangedByOtherPart(row_key)) {
       return SqlStatus("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time")
           .WithHint(
               "Ensure that no rows proposed for insertion within the same command have duplicate "
@@ -158,12 +122,12 @@ class InsertOp final : public DmlOp, public RowInserter {
     if (!key.index->primary) {
       // Locked before it is read, and also when WHERE then passes it over: the statement's answer
       // follows from this row, so certification has to know of it.
-      auto locked = txn().Lock(row_key, txn::AccessKind::kNoKeyUpdate);
-      if (!locked.ok()) return state_->TxnError(locked.status());
-      auto row = txn().Get(row_key);
+      txn::Txn& txn = state_->txn();
+      SQL_RETURN_IF_ERROR(
+          state_->TxnError(txn.Lock(row_key, txn::AccessKind::kNoKeyUpdate).status()));
+      auto row = txn.Get(row_key);
       if (!row.ok()) return state_->TxnError(row.status());
-      if (!row->has_value())
-        return sql::InternalError("an index entry names a row that is not there");
+      if (!row->has_value()) return sql::InternalError("an index entry names a missing row");
       row_bytes = std::move(**row);
     }
     Row existing(table().columns.size());
@@ -172,40 +136,31 @@ class InsertOp final : public DmlOp, public RowInserter {
     return existing;
   }
 
-  // DO UPDATE.
   SqlStatus UpdateExisting(Row existing, const Row& proposed, const Row& input) {
     Row both = existing;
     both.insert(both.end(), proposed.begin(), proposed.end());
-    SQL_ASSIGN_OR_RETURN(bool passes, state_->Passes(insert_.conflict_where, both));
+    SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(insert_.conflict_where, both));
     if (!passes) return {};
-    Change change;
-    change.new_row = existing;
-    for (const auto& [column, expr] : insert_.conflict_set) {
-      SQL_RETURN_IF_ERROR(sql::EvalInto(*expr, state_->eval, both.data(),
-                                        &change.new_row[static_cast<size_t>(column)]));
-    }
-    SQL_RETURN_IF_ERROR(CheckRow(change.new_row));
-    change.old_row = std::move(existing);
-    change.old_key = codec().PrimaryKey(change.old_row.data());
-    FindNewKey(&change);
-    SQL_RETURN_IF_ERROR(RemoveOldKeys(change));
-    std::vector<NewKey> keys;
-    AddNewKeys(change, &keys);
-    SQL_RETURN_IF_ERROR(RequireFree(keys));
-    SQL_RETURN_IF_ERROR(WriteChange(change));
-    written_keys_.insert(change.new_key);
-    SQL_RETURN_IF_ERROR(Return(change.new_row, input));
-    return Remember(std::move(change.old_row), change.new_row);
+    Row updated = existing;
+    SQL_RETURN_IF_ERROR(Assign(insert_.conflict_set, both, &updated));
+    SQL_RETURN_IF_ERROR(writer_.Complete(&updated));
+    return Write({std::move(existing), std::move(updated)}, input);
+  }
+
+  SqlStatus Write(const RowChange& change, const Row& input) {
+    SQL_RETURN_IF_ERROR(writer_.Apply({&change, 1}));
+    written_keys_.insert(writer_.codec().PrimaryKey(change.after.data()));
+    // In PostgreSQL an upserted row keeps the id of the transaction that locked it, which is not 0.
+    const bool has_xmax = node_.returns_xmax && !change.before.empty();
+    const uint32_t xmax =
+        has_xmax ? std::max(1u, static_cast<uint32_t>(state_->txn().id().sequence)) : 0;
+    return Return(change.after, input, xmax);
   }
 
   const planner::Insert& insert_;
-  struct Written {
-    Row before;  // empty of an inserted row
-    Row after;
-  };
-  std::vector<Written> written_;  // for foreign keys; empty when there are none
+  size_t failed_at_ = 0;
   // Of the rows that ON CONFLICT inserted or updated: DO UPDATE may not change one again.
-  std::unordered_set<std::string> written_keys_;
+  std::unordered_set<Bytes> written_keys_;
 };
 
 }  // namespace

@@ -2,18 +2,20 @@
 // executor.
 #pragma once
 
+#include <span>
+
 #include "writer-node/executor/state.h"
 
 namespace borealis::executor {
 
+// Its user calls StatementChanges::Finish() after the last batch.
 class RowInserter {
  public:
   virtual ~RowInserter() = default;
-  // Rows of the insert's child.
-  virtual SqlStatus InsertAll(const std::vector<Row>& inputs) = 0;
-  // Once, after the last batch.
-  virtual SqlStatus CheckForeignKeys() = 0;
-  virtual uint64_t count() const = 0;
+  // Inserts a row for each of the inputs, which stand for rows of the insert's child.
+  virtual SqlStatus InsertBatch(std::span<const Row> inputs) = 0;
+  // Returns the position of the input that InsertBatch() failed at.
+  virtual size_t failed_at() const = 0;
 };
 
 std::unique_ptr<RowInserter> MakeRowInserter(ExecState* state, const planner::Insert& node);

@@ -1,116 +1,104 @@
-#include <algorithm>
+// The operators for UPDATE, DELETE and MERGE. Each computes all its changes, and RETURNING, before
+// it writes, so its sub-selects see the table as it was.
+#include <unordered_set>
 
 #include "writer-node/executor/dml.h"
 
 namespace borealis::executor {
-
 namespace {
 
-class UpdateOp final : public DmlOp {
+class UpdateOrDeleteOp final : public DmlOp {
  public:
-  UpdateOp(ExecState* state, const planner::Update& node) : DmlOp(state, node), update_(node) {
-    for (const catalog::IndexDescriptor& index : table().secondary) {
-      const auto& changed = update_.changed_indexes;
-      if (update_.changes_primary_key ||
-          std::find(changed.begin(), changed.end(), index.id) != changed.end()) {
-        touched_.push_back(&index);
-      }
-    }
-  }
-
- protected:
-  SqlStatus Run() override {
-    SQL_ASSIGN_OR_RETURN(std::vector<UpdatedRow> rows, Compute());
-    for (const UpdatedRow& row : rows) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      auto locked = txn().Lock(row.old_key, row.kind);
-      if (!locked.ok()) return state_->TxnError(locked.status());
-    }
-    std::vector<NewKey> keys;
-    for (const UpdatedRow& row : rows) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_RETURN_IF_ERROR(RemoveOldKeys(row));
-      AddNewKeys(row, &keys);
-    }
-    SQL_RETURN_IF_ERROR(RequireFree(keys));
-    std::vector<RowChange> changes;
-    for (const UpdatedRow& row : rows) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_RETURN_IF_ERROR(WriteChange(row));
-      SQL_RETURN_IF_ERROR(Return(row.new_row, row.child));
-      changes.push_back({&row.old_row, &row.new_row});
-    }
-    SQL_RETURN_IF_ERROR(WriteHeldBack());
-    SQL_RETURN_IF_ERROR(CheckOutbound(state_, node_, changes));
-    return CheckInbound(state_, node_, changes);
-  }
+  // `set` is null for a DELETE.
+  UpdateOrDeleteOp(ExecState* state, const planner::DmlNode& node, const planner::Assignments* set)
+      : DmlOp(state, node), set_(set) {}
 
  private:
-  struct UpdatedRow : Change {
-    Row child;
-  };
-
-  SqlResult<std::vector<UpdatedRow>> Compute() {
-    SQL_ASSIGN_OR_RETURN(std::vector<Row> inputs, ChildRows());
-    const size_t columns = table().columns.size();
-    std::vector<UpdatedRow> rows;
-    std::unordered_set<std::string> seen;  // a row that FROM joins twice is updated once
+  SqlStatus Run(std::vector<Row> inputs) override {
+    std::vector<RowChange> changes;
+    std::unordered_set<Bytes> seen;  // a row that FROM joins twice is changed once
     for (Row& input : inputs) {
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      UpdatedRow row;
-      row.old_row.assign(input.begin(), input.begin() + static_cast<ptrdiff_t>(columns));
-      row.old_key = codec().PrimaryKey(row.old_row.data());
-      if (inputs.size() > 1 && !seen.insert(row.old_key).second) continue;
-      row.new_row = row.old_row;
-      for (const auto& [column, expr] : update_.set) {
-        SQL_RETURN_IF_ERROR(sql::EvalInto(*expr, state_->eval, input.data(),
-                                          &row.new_row[static_cast<size_t>(column)]));
+      RowChange change{OldRow(input), {}};
+      Bytes key = writer_.codec().PrimaryKey(change.before.data());
+      if (ChangedByOtherPart(key) || !seen.insert(std::move(key)).second) continue;
+      if (set_ != nullptr) {
+        change.after = change.before;
+        SQL_RETURN_IF_ERROR(Assign(*set_, input, &change.after));
+        SQL_RETURN_IF_ERROR(writer_.Complete(&change.after));
+        SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(change.after)));
       }
-      SQL_RETURN_IF_ERROR(CheckRow(row.new_row));
-      FindNewKey(&row);
-      SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(row.new_row)));
-      row.child = std::move(input);
-      rows.push_back(std::move(row));
+      SQL_RETURN_IF_ERROR(Return(set_ != nullptr ? change.after : change.before, input));
+      changes.push_back(std::move(change));
+      input = Row();
     }
-    return rows;
+    return writer_.Apply(changes);
   }
 
-  const planner::Update& update_;
+  const planner::Assignments* const set_;
 };
 
-class DeleteOp final : public DmlOp {
+class MergeOp final : public DmlOp {
  public:
-  DeleteOp(ExecState* state, const planner::Delete& node) : DmlOp(state, node) {}
+  MergeOp(ExecState* state, const planner::Merge& node) : DmlOp(state, node), merge_(node) {}
 
- protected:
-  SqlStatus Run() override {
-    SQL_ASSIGN_OR_RETURN(std::vector<Row> inputs, ChildRows());
-    const auto columns = static_cast<ptrdiff_t>(table().columns.size());
-    std::unordered_set<std::string> seen;
-    std::vector<Row> rows;
-    for (const Row& input : inputs) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      Row row(input.begin(), input.begin() + columns);
-      if (inputs.size() > 1 && !seen.insert(codec().PrimaryKey(row.data())).second) continue;
-      SQL_RETURN_IF_ERROR(EraseOld(row));
-      SQL_RETURN_IF_ERROR(Return(row, input));
-      if (!node_.inbound.empty()) rows.push_back(std::move(row));
-    }
-    SQL_RETURN_IF_ERROR(WriteHeldBack());
+ private:
+  SqlStatus Run(std::vector<Row> inputs) override {
+    // A key column is null only where the join found no target row.
+    const auto key_position = static_cast<size_t>(writer_.codec().primary().positions()[0]);
     std::vector<RowChange> changes;
-    for (const Row& row : rows) changes.push_back({&row, nullptr});
-    return CheckInbound(state_, node_, changes);
+    std::unordered_set<Bytes> seen;
+    for (Row& input : inputs) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      const bool matched = !input[node_.old_slots[key_position]].is_null();
+      SQL_ASSIGN_OR_RETURN(const planner::MergeWhen* when, FirstThatApplies(matched, input));
+      if (when == nullptr || when->action == parser::MergeAction::kNothing) continue;
+      RowChange change;
+      if (matched) {
+        change.before = OldRow(input);
+        Bytes key = writer_.codec().PrimaryKey(change.before.data());
+        if (ChangedByOtherPart(key) || !seen.insert(std::move(key)).second) {
+          return SqlStatus("21000", "MERGE command cannot affect row a second time")
+              .WithHint("Ensure that not more than one source row matches any one target row.");
+        }
+      }
+      if (when->action != parser::MergeAction::kDelete) {
+        change.after = matched ? change.before : Row(table().columns.size());
+        SQL_RETURN_IF_ERROR(Assign(when->set, input, &change.after));
+        SQL_RETURN_IF_ERROR(writer_.Complete(&change.after));
+        SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(change.after)));
+      }
+      SQL_RETURN_IF_ERROR(Return(change.after, input));
+      changes.push_back(std::move(change));
+      input = Row();
+    }
+    return writer_.Apply(changes);
   }
+
+  SqlResult<const planner::MergeWhen*> FirstThatApplies(bool matched, const Row& input) {
+    for (const planner::MergeWhen& when : merge_.whens) {
+      if (when.matched != matched) continue;
+      SQL_ASSIGN_OR_RETURN(const bool applies, state_->Passes(when.condition, input));
+      if (applies) return &when;
+    }
+    return static_cast<const planner::MergeWhen*>(nullptr);
+  }
+
+  const planner::Merge& merge_;
 };
 
 }  // namespace
 
 OperatorPtr BuildUpdate(ExecState* state, const planner::Update& node) {
-  return std::make_unique<UpdateOp>(state, node);
+  return std::make_unique<UpdateOrDeleteOp>(state, node, &node.set);
 }
 
 OperatorPtr BuildDelete(ExecState* state, const planner::Delete& node) {
-  return std::make_unique<DeleteOp>(state, node);
+  return std::make_unique<UpdateOrDeleteOp>(state, node, nullptr);
+}
+
+OperatorPtr BuildMerge(ExecState* state, const planner::Merge& node) {
+  return std::make_unique<MergeOp>(state, node);
 }
 
 }  // namespace borealis::executor

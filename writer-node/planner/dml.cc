@@ -1,188 +1,135 @@
-// Plans INSERT, UPDATE and DELETE.
+// Plans INSERT, UPDATE, DELETE and MERGE.
 #include <algorithm>
 
-#include "writer-node/planner/planner_impl.h"
+#include "writer-node/planner/plan_modify.h"
 
 namespace borealis::planner {
-void Planner::FillDml(const catalog::TablePtr& table, const std::set<ColumnId>* changed,
-                      DmlNode* node) {
-  node->table = table;
-  const auto touched = [&](const std::vector<ColumnId>& columns) {
-    return changed == nullptr || std::any_of(columns.begin(), columns.end(),
-                                             [&](ColumnId c) { return changed->count(c) > 0; });
-  };
-  if (node->kind != NodeKind::kDelete) {
-    for (size_t i = 0; i < table->constraints.size(); ++i) {
-      const auto& constraint = table->constraints[i];
-      if (constraint.type != catalog::ConstraintType::kForeignKey) continue;
-      if (touched(constraint.columns)) {
-        node->outbound.push_back({i, statement_->outbound_parents[i]});
-      }
-    }
-  }
-  if (node->kind != NodeKind::kInsert) {  // new rows are referenced by nobody
-    for (const auto& key : statement_->inbound) {
-      if (touched(key.child->constraints[key.constraint].ref_columns)) {
-        node->inbound.push_back(key);
-      }
-    }
-  }
+namespace {
+
+std::vector<int> JoinedIds(std::vector<int> first, const std::vector<int>& second) {
+  first.insert(first.end(), second.begin(), second.end());
+  return first;
 }
 
-void Planner::SetReturning(const std::vector<binder::OutputColumn>& list,
-                           const std::vector<int>& ids, DmlNode* node) {
-  for (const auto& output : list) {
-    node->returning.push_back(Lower(*output.expr, ids));
-    node->columns.push_back({output.name, output.type});
-  }
-}
-
-std::vector<CheckConstraint> Planner::LowerChecks(const std::vector<binder::BoundCheck>& checks,
-                                                  const std::vector<binder::BoundColumn>& row) {
-  std::vector<CheckConstraint> out;
-  for (const auto& check : checks) {
-    out.push_back({check.name, Lower(*check.condition, IdsOf(row))});
+Assignments LowerAssignments(Planner& planner, const binder::BoundAssignments& set,
+                             std::vector<int> ids) {
+  Assignments out;
+  for (const auto& [id, record] : set.records) out.records.push_back(planner.Lower(*record, ids));
+  for (const auto& [id, record] : set.records) ids.push_back(id);
+  for (const auto& [position, value] : set.columns) {
+    out.columns.emplace_back(position, planner.Lower(*value, ids));
   }
   return out;
 }
 
-void Planner::PlanInsert(const binder::BoundInsert& insert) {
-  auto node = std::make_unique<Insert>();
-  Rel source;
-  if (insert.source == nullptr) {
-    source.node = std::make_unique<Result>();
-  } else {
-    source = PlanQuery(*insert.source, false);
-    source.ids.assign(source.node->columns.size(), -1);
-    for (size_t i = 0; i < insert.source_columns.size(); ++i) {
-      source.ids[i] = insert.source_columns[i].id;
-    }
-  }
-  for (const ExprPtr& value : insert.values) {
-    node->values.push_back(value == nullptr ? nullptr : Lower(*value, source.ids));
-  }
-  node->alias = insert.alias;
-  node->checks = LowerChecks(insert.checks, insert.new_columns);
-  node->on_conflict = static_cast<ConflictAction>(insert.on_conflict);
-  node->conflict_index = insert.conflict_index;
-  std::set<ColumnId> changed;
-  if (insert.on_conflict == binder::ConflictAction::kUpdate) {
-    std::vector<int> both = IdsOf(insert.old_columns);
-    const std::vector<int> excluded = IdsOf(insert.excluded_columns);
-    both.insert(both.end(), excluded.begin(), excluded.end());
-    for (const auto& [position, expr] : insert.conflict_set) {
-      node->conflict_set.emplace_back(position, Lower(*expr, both));
-      changed.insert(insert.table->columns[static_cast<size_t>(position)].id);
-    }
-    if (insert.conflict_where != nullptr) {
-      node->conflict_where = Lower(*insert.conflict_where, both);
-    }
-  }
-  NoteAccess(insert.table);
-  FillDml(insert.table, nullptr, node.get());
-  for (const auto& key : statement_->inbound) {  // but ON CONFLICT DO UPDATE changes old ones
-    const auto& columns = key.child->constraints[key.constraint].ref_columns;
-    if (std::any_of(columns.begin(), columns.end(),
-                    [&](ColumnId c) { return changed.count(c) > 0; })) {
-      node->inbound.push_back(key);
-    }
-  }
-  std::vector<int> ids = IdsOf(insert.new_columns);
-  ids.insert(ids.end(), source.ids.begin(), source.ids.end());
-  SetReturning(insert.returning, ids, node.get());
-  node->rows = source.node->rows;
-  node->cost = source.node->cost + source.node->rows;
-  node->child = std::move(source.node);
-  plan_->command = CommandKind::kInsert;
-  plan_->root = std::move(node);
+ExprPtr LowerIfAny(Planner& planner, const ExprPtr& expr, const std::vector<int>& ids) {
+  return expr == nullptr ? nullptr : planner.Lower(*expr, ids);
 }
 
-// The rows to change: the target's columns first, each target row once.
-Rel Planner::PlanTarget(const std::vector<binder::FromPtr>& from, const ExprPtr& where) {
-  std::vector<Conjunct> conjuncts;
-  if (where != nullptr) AddConjuncts(*where, &conjuncts);
-  std::vector<const binder::From*> items;
-  for (const auto& item : from) items.push_back(item.get());
-  Rel rel = PlanFrom(items, &conjuncts, nullptr);
-  const std::vector<int> own = IdsOf(from[0]->columns);
-  if (!std::equal(own.begin(), own.end(), rel.ids.begin(),
-                  rel.ids.begin() + static_cast<long>(std::min(own.size(), rel.ids.size())))) {
-    std::vector<int> ids = own;
-    for (int id : rel.ids) {
-      if (std::find(own.begin(), own.end(), id) == own.end()) ids.push_back(id);
-    }
-    auto project = std::make_unique<Project>();
-    for (int id : ids) {
-      const auto at = std::find(rel.ids.begin(), rel.ids.end(), id) - rel.ids.begin();
-      const OutputColumn& column = rel.node->columns[static_cast<size_t>(at)];
-      project->exprs.push_back(sql::MakeColumn(static_cast<uint32_t>(at), column.type));
-      project->columns.push_back(column);
-    }
-    project->rows = rel.node->rows;
-    project->cost = rel.node->cost;
-    project->child = std::move(rel.node);
-    rel.node = std::move(project);
-    rel.ids = std::move(ids);
+Rel PlanInsertSource(Planner& planner, const binder::BoundModify& insert) {
+  Rel rel;
+  if (insert.source == nullptr) {
+    rel.node = std::make_unique<Result>();
+  } else {
+    rel = planner.PlanQuery(*insert.source, false);
   }
-  if (from.size() > 1) {
-    auto once = std::make_unique<Distinct>();
-    for (const auto& part : from[0]->table->primary.columns) {
-      once->slots.push_back(from[0]->table->ColumnPosition(part.column));
-    }
-    once->columns = rel.node->columns;
-    once->rows = rel.node->rows;
-    once->cost = rel.node->cost;
-    once->child = std::move(rel.node);
-    rel.node = std::move(once);
-  }
+  rel.ids = IdsOf(insert.source_columns);
+  rel.ids.resize(std::max(rel.ids.size(), rel.node->columns.size()), -1);
   return rel;
 }
 
-void Planner::PlanUpdate(const binder::BoundUpdate& update) {
-  auto node = std::make_unique<Update>();
-  const catalog::TablePtr& table = update.from[0]->table;
-  Rel source = PlanTarget(update.from, update.where);
-  std::set<ColumnId> changed;
-  for (const auto& [position, expr] : update.set) {
-    node->set.emplace_back(position, Lower(*expr, source.ids));
-    changed.insert(table->columns[static_cast<size_t>(position)].id);
-  }
-  const auto touches = [&](const catalog::IndexDescriptor& index) {
-    return std::any_of(index.columns.begin(), index.columns.end(),
-                       [&](const auto& part) { return changed.count(part.column) > 0; });
-  };
-  node->changes_primary_key = touches(table->primary);
-  if (node->changes_primary_key) node->changed_indexes.push_back(table->primary.id);
-  for (const auto& index : table->secondary) {
-    // A non-unique entry holds the primary key as well.
-    if (touches(index) || node->changes_primary_key) node->changed_indexes.push_back(index.id);
-  }
-  node->alias = update.alias;
-  node->checks = LowerChecks(update.checks, update.new_columns);
-  FillDml(table, &changed, node.get());
-  std::vector<int> ids = IdsOf(update.new_columns);
-  ids.insert(ids.end(), source.ids.begin(), source.ids.end());
-  SetReturning(update.returning, ids, node.get());
-  node->rows = source.node->rows;
-  node->cost = source.node->cost + source.node->rows;
-  node->child = std::move(source.node);
-  plan_->command = CommandKind::kUpdate;
-  plan_->root = std::move(node);
+// Plans the rows to change, with all columns of the target.
+Rel PlanTargetRows(Planner& planner, const binder::BoundModify& modify) {
+  for (const binder::BoundColumn& column : modify.old_columns) planner.used_.insert(column.id);
+  std::vector<Conjunct> conjuncts;
+  if (modify.where != nullptr) planner.AddConjuncts(*modify.where, &conjuncts);
+  std::vector<const binder::From*> items;
+  items.reserve(modify.from.size());
+  for (const auto& item : modify.from) items.push_back(item.get());
+  return planner.PlanFrom(items, &conjuncts, nullptr);
 }
 
-void Planner::PlanDelete(const binder::BoundDelete& remove) {
-  auto node = std::make_unique<Delete>();
-  Rel source = PlanTarget(remove.from, remove.where);
-  node->alias = remove.alias;
-  FillDml(remove.from[0]->table, nullptr, node.get());
-  std::vector<int> ids = IdsOf(remove.from[0]->columns);
-  ids.insert(ids.end(), source.ids.begin(), source.ids.end());
-  SetReturning(remove.returning, ids, node.get());
+std::unique_ptr<DmlNode> MakeInsert(Planner& planner, const binder::BoundModify& insert,
+                                    const std::vector<int>& ids) {
+  auto node = std::make_unique<Insert>();
+  node->set = LowerAssignments(planner, insert.set, ids);
+  node->filter = LowerIfAny(planner, insert.where, IdsOf(insert.new_columns));
+  node->on_conflict = static_cast<ConflictAction>(insert.on_conflict);
+  node->arbiters = insert.arbiters;
+  const std::vector<int> both =
+      JoinedIds(IdsOf(insert.old_columns), IdsOf(insert.excluded_columns));
+  node->conflict_set = LowerAssignments(planner, insert.conflict_set, both);
+  node->conflict_where = LowerIfAny(planner, insert.conflict_where, both);
+  return node;
+}
+
+std::unique_ptr<DmlNode> MakeDmlNode(Planner& planner, const binder::BoundModify& modify,
+                                     const std::vector<int>& ids) {
+  switch (modify.kind) {
+    case binder::ModifyKind::kInsert:
+      return MakeInsert(planner, modify, ids);
+    case binder::ModifyKind::kUpdate: {
+      auto node = std::make_unique<Update>();
+      node->set = LowerAssignments(planner, modify.set, ids);
+      return node;
+    }
+    case binder::ModifyKind::kDelete:
+      return std::make_unique<Delete>();
+    case binder::ModifyKind::kMerge:
+      break;
+  }
+  auto node = std::make_unique<Merge>();
+  for (const binder::BoundMergeWhen& when : modify.whens) {
+    node->whens.push_back({when.matched, when.action, LowerIfAny(planner, when.condition, ids),
+                           LowerAssignments(planner, when.set, ids)});
+  }
+  return node;
+}
+
+}  // namespace
+
+PlanPtr PlanModify(Planner& planner, const binder::BoundModify& modify) {
+  const bool inserts = modify.kind == binder::ModifyKind::kInsert;
+  Rel source = inserts ? PlanInsertSource(planner, modify) : PlanTargetRows(planner, modify);
+  const size_t subplans_before = planner.plan_->subplans.size();
+  std::unique_ptr<DmlNode> node = MakeDmlNode(planner, modify, source.ids);
+  node->table = modify.table;
+  node->alias = modify.alias;
+  node->rules = modify.rules;
+  for (size_t i = 0; !inserts && i < modify.old_columns.size(); ++i) {
+    const auto at = std::find(source.ids.begin(), source.ids.end(), modify.old_columns[i].id);
+    node->old_slots.push_back(static_cast<size_t>(at - source.ids.begin()));
+  }
+  const bool deletes = modify.kind == binder::ModifyKind::kDelete;
+  std::vector<int> ids =
+      JoinedIds(IdsOf(deletes ? modify.old_columns : modify.new_columns), source.ids);
+  ids.push_back(modify.xmax);
+  node->returns_xmax = planner.used_.contains(modify.xmax);
+  for (const binder::OutputColumn& output : modify.returning) {
+    node->returning.push_back(planner.Lower(*output.expr, ids));
+    node->columns.push_back({output.name, output.type});
+  }
+  node->reads_between_writes = planner.plan_->subplans.size() > subplans_before;
   node->rows = source.node->rows;
   node->cost = source.node->cost + source.node->rows;
   node->child = std::move(source.node);
-  plan_->command = CommandKind::kDelete;
-  plan_->root = std::move(node);
+  planner.NoteAccess(modify.table);
+  planner.plan_->read_only = false;
+  return node;
+}
+
+CommandKind CommandOf(const binder::BoundModify& modify) {
+  switch (modify.kind) {
+    case binder::ModifyKind::kInsert:
+      return CommandKind::kInsert;
+    case binder::ModifyKind::kUpdate:
+      return CommandKind::kUpdate;
+    case binder::ModifyKind::kDelete:
+      return CommandKind::kDelete;
+    case binder::ModifyKind::kMerge:
+      break;
+  }
+  return static_cast<CommandKind>(4);
 }
 
 }  // namespace borealis::planner

@@ -2,66 +2,79 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "writer-node/planner/plan_node.h"
 
+namespace borealis::binder {
+struct TableRules;
+}  // namespace borealis::binder
+
 namespace borealis::planner {
 
-struct CheckConstraint {
-  std::string name;
-  ExprPtr condition;  // over the table's row; false (not NULL) is 23514
+struct CheckConstraint {};  // unused; Planner still names it
+
+// The new values of a row. `records` are computed over an input row and appended to it; `columns`
+// (column position := value) are computed over the result.
+struct Assignments {
+  std::vector<ExprPtr> records;
+  std::vector<std::pair<size_t, ExprPtr>> columns;
 };
 
-// What INSERT, UPDATE and DELETE have in common. Yields `returning` for each changed row, computed
-// over the table's row (new for INSERT and UPDATE, old for DELETE) followed by the child's row. The
-// child is read to its end before the first change: a statement never meets its own changes.
+// What INSERT, UPDATE, DELETE and MERGE have in common. Yields `returning` for each changed row,
+// computed over the table's row (new for INSERT and UPDATE, old for DELETE), the child's row and
+// xmax. The child is read to its end before the first change: a statement never meets its own
+// changes.
 struct DmlNode : UnaryNode {
   using UnaryNode::UnaryNode;
   catalog::TablePtr table;
   std::string alias;
-  std::vector<CheckConstraint> checks;
+  std::shared_ptr<const std::map<TableId, binder::TableRules>> rules;
+  std::vector<size_t> old_slots;   // where the child's row has the target's columns
   std::vector<ExprPtr> returning;  // empty: none (columns is empty then)
-  // Foreign keys to look at: this table's own constraints whose columns change (positions in
-  // table->constraints, and the table they point at), and those of others that point at columns
-  // that change.
-  struct OutboundKey {
-    size_t constraint = 0;
-    catalog::TablePtr parent;
-  };
-  std::vector<OutboundKey> outbound;
-  std::vector<catalog::InboundForeignKey> inbound;
+  bool returns_xmax = false;
+  // Sub-selects run between the writes, which must be held back for them not to be seen.
+  bool reads_between_writes = false;
 };
 
 enum class ConflictAction : uint8_t { kError, kNothing, kUpdate };
 struct Insert final : DmlNode {
   Insert() : DmlNode(NodeKind::kInsert) {}
-  // For each column of the table, in order, its value over the child's row (defaults included; the
-  // executor fills a hidden row id, whose expression is null).
-  std::vector<ExprPtr> values;
+  Assignments set;  // over the child's row, defaults included
+  ExprPtr filter;   // COPY's WHERE, over the new row; may be null
   ConflictAction on_conflict = ConflictAction::kError;
-  // The unique index that decides (kUpdate always has one; kNothing without: any unique index).
-  std::optional<IndexId> conflict_index;
-  // kUpdate: column position := expression over (existing row, the row proposed for insertion).
-  std::vector<std::pair<int, ExprPtr>> conflict_set;
-  ExprPtr conflict_where;  // over the same; may be null
+  std::vector<IndexId> arbiters;  // the unique indexes whose conflicts ON CONFLICT handles
+  // kUpdate: over the existing row followed by the proposed one.
+  Assignments conflict_set;
+  ExprPtr conflict_where;  // may be null
 };
 
-// The child yields the old row (all columns of the table), followed by columns of FROM.
+// If the child yields a target row several times, it is updated once.
 struct Update final : DmlNode {
   Update() : DmlNode(NodeKind::kUpdate) {}
-  std::vector<std::pair<int, ExprPtr>> set;  // column position := expression over the child's row
-  // The indexes whose columns `set` changes; others need no new entry.
-  std::vector<IndexId> changed_indexes;
-  bool changes_primary_key = false;
+  Assignments set;  // over the child's row
 };
 
-// The child yields the old row, followed by columns of USING.
 struct Delete final : DmlNode {
   Delete() : DmlNode(NodeKind::kDelete) {}
+};
+
+struct MergeWhen {
+  bool matched = false;
+  parser::MergeAction action = parser::MergeAction::kNothing;
+  ExprPtr condition;  // over the child's row; may be null
+  Assignments set;
+};
+
+// The child joins source and target; the target's columns are null where nothing matched. For each
+// of its rows the first clause that applies is carried out.
+struct Merge final : DmlNode {
+  Merge() : DmlNode(static_cast<NodeKind>(22)) {}
+  std::vector<MergeWhen> whens;
 };
 
 }  // namespace borealis::planner

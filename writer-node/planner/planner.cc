@@ -1,51 +1,17 @@
 // The planner's entry point.
 #include <algorithm>
 
-#include "writer-node/planner/planner_impl.h"
+#include "writer-node/planner/plan_modify.h"
 
 namespace borealis::planner {
-namespace {
-
-bool IsDml(NodeKind kind) {
-  return kind == NodeKind::kInsert || kind == NodeKind::kUpdate || kind == NodeKind::kDelete;
-}
-
-}  // namespace
 
 Planner::Planner(binder::Statement* statement, const PlannerOptions& options)
     : statement_(statement), options_(options), plan_(std::make_shared<Plan>()) {
-  const auto read = [&](const ExprPtr& e) {
-    if (e != nullptr) binder::CollectColumns(*statement_, *e, &used_);
-  };
-  const auto read_all = [&](const auto& list) {
-    for (const auto& item : list) read(item.expr);
-  };
-  if (statement->select != nullptr) {
-    binder::CollectColumns(*statement_, statement->select.get(), &used_);
-  }
-  for (binder::Subquery& subquery : statement->subqueries) {
-    binder::CollectColumns(*statement_, subquery.query.get(), &used_);
-  }
-  const auto read_from = [&](const std::vector<binder::FromPtr>& from) {
-    for (const auto& item : from) {
-      binder::ForEachExpr(item.get(), [&](ExprPtr* e) { read(*e); });
-    }
-    whole_rows_.insert(from[0]->columns[0].id);
-  };
-  if (statement->insert != nullptr && statement->insert->source != nullptr) {
-    binder::CollectColumns(*statement_, statement->insert->source.get(), &used_);
-  }
-  if (statement->update != nullptr) {
-    read_from(statement->update->from);
-    read(statement->update->where);
-    for (const auto& [position, expr] : statement->update->set) read(expr);
-    read_all(statement->update->returning);
-  }
-  if (statement->remove != nullptr) {
-    read_from(statement->remove->from);
-    read(statement->remove->where);
-    read_all(statement->remove->returning);
-  }
+  binder::CollectColumns(statement, &used_);
+  if (statement->modify == nullptr) return;
+  binder::ForEachExpr(statement->modify.get(), [&](ExprPtr* e) {
+    if (*e != nullptr) binder::CollectColumns(*statement_, **e, &used_);
+  });
 }
 
 std::vector<const PlanNode*> Children(const PlanNode& node) {
@@ -112,26 +78,20 @@ std::shared_ptr<Plan> Planner::Run() {
   plan_->param_types = statement_->param_types;
   plan_->search_path = statement_->search_path;
   plan_->calls_volatile = statement_->calls_volatile;
-  if (statement_->insert != nullptr) {
-    PlanInsert(*statement_->insert);
-  } else if (statement_->update != nullptr) {
-    PlanUpdate(*statement_->update);
-  } else if (statement_->remove != nullptr) {
-    PlanDelete(*statement_->remove);
+  const binder::BoundModify* modify = statement_->modify.get();
+  if (modify != nullptr) {
+    plan_->root = PlanModify(*this, *modify);
+    plan_->command = CommandOf(*modify);
   } else {
     plan_->root = PlanQuery(*statement_->select, true).node;
   }
-  const std::vector<binder::OutputColumn>* outputs = nullptr;
-  if (statement_->insert != nullptr) outputs = &statement_->insert->returning;
-  if (statement_->update != nullptr) outputs = &statement_->update->returning;
-  if (statement_->remove != nullptr) outputs = &statement_->remove->returning;
-  if (statement_->select != nullptr) outputs = &statement_->select->outputs;
+  const auto* outputs = modify != nullptr ? &modify->returning : &statement_->select->outputs;
   plan_->columns = plan_->root->columns;
   plan_->visible = plan_->columns.size();
   for (size_t i = 0; i < plan_->visible && i < outputs->size(); ++i) {
     plan_->columns[i].origin = {(*outputs)[i].table_oid, (*outputs)[i].attnum};
   }
-  if (IsDml(plan_->root->kind)) plan_->read_only = false;
+  plan_->privileges = statement_->privileges;
   plan_->dependencies = statement_->tables;
   plan_->changed = statement_->changed;
   plan_->inbound = statement_->inbound.size();

@@ -1,0 +1,133 @@
+// Binds the values that INSERT, UPDATE and MERGE assign to columns.
+#include <algorithm>
+
+#include "writer-node/binder/bind_expr.h"
+#include "writer-node/binder/bind_modify.h"
+
+namespace borealis::binder {
+
+size_t TargetPosition(const catalog::TableDescriptor& table, const parser::TargetColumn& target) {
+  const catalog::ColumnDescriptor* column = table.FindColumn(target.name);
+  if (column == nullptr) {
+    Fail("42703",
+         "column \"" + target.name + "\" of relation \"" + table.name + "\" does not exist",
+         target.location);
+  }
+  return static_cast<size_t>(table.ColumnPosition(column->id));
+}
+
+void RowAssigner::Assign(const parser::TargetColumn& target, const parser::Expr& value,
+                         Scope* scope, Clause clause) {
+  const bool is_default = value.kind == parser::ExprKind::kDefault;
+  Assign(target, is_default ? nullptr : binder_.BindExpr(value, scope, clause), value.location,
+         scope, clause);
+}
+
+void RowAssigner::Assign(const parser::TargetColumn& target, ExprPtr value, int location,
+                         Scope* scope, Clause clause) {
+  const size_t position = TargetPosition(table_, target);
+  const catalog::ColumnDescriptor& column = table_.columns[position];
+  const bool partial = !target.path.empty();
+  assigned_.insert(column.id);
+  const auto [slot, first] = values_.try_emplace(position);
+  if (!first && !(partial && slot->second.partial)) {
+    Fail("42601", "multiple assignments to same column \"" + column.name + "\"");
+  }
+  slot->second.partial = partial;
+  ExprPtr& result = slot->second.expr;
+  if (value == nullptr && partial) {
+    Fail("0A000",
+         target.path[0].field.empty() ? "cannot set an array element to DEFAULT"
+                                      : "cannot set a subfield to DEFAULT",
+         target.location);
+  }
+  if (value == nullptr || (column.identity != 0 && overriding_ == parser::Overriding::kUser)) {
+    // A parameter that is overridden still needs its type.
+    if (value != nullptr) {
+      Check(sql::CoerceForColumn(std::move(value), column.type(), column.name), location);
+    }
+    if (column.generated_sql.empty()) result = binder_.ColumnDefault(column);
+    return;
+  }
+  if (!partial) {
+    result = Check(sql::CoerceForColumn(std::move(value), column.type(), column.name), location);
+  } else {
+    if (first) {
+      result = old_columns_ == nullptr
+                   ? sql::MakeNull(column.type())
+                   : sql::MakeColumn(static_cast<uint32_t>((*old_columns_)[position].id),
+                                     column.type());
+    }
+    result = BindAssignment(binder_, std::move(result), column.name, target.path, std::move(value),
+                            scope, clause, target.location);
+  }
+  CheckWritable(column);
+}
+
+void RowAssigner::CheckWritable(const catalog::ColumnDescriptor& column) const {
+  const bool generated = !column.generated_sql.empty();
+  if (!generated && (column.identity != 'a' || overriding_ == parser::Overriding::kSystem)) return;
+  const std::string name = "\"" + column.name + "\"";
+  const std::string detail =
+      "Column " + name +
+      (generated ? " is a generated column." : " is an identity column defined as GENERATED ALWAYS.");
+  if (old_columns_ != nullptr) {
+    Fail("428C9", "column " + name + " can only be updated to DEFAULT", -1, "", detail);
+  }
+  Fail("428C9", "cannot insert a non-DEFAULT value into column " + name, -1,
+       generated ? "" : "Use OVERRIDING SYSTEM VALUE to override.", detail);
+}
+
+std::vector<std::pair<size_t, ExprPtr>> RowAssigner::TakeRow() {
+  std::vector<std::pair<size_t, ExprPtr>> out;
+  for (auto& [position, value] : values_) {
+    if (value.expr != nullptr) out.emplace_back(position, std::move(value.expr));
+  }
+  values_.clear();
+  return out;
+}
+
+void RowAssigner::RequirePrivilege() {
+  binder_.statement()->privileges.push_back({table_.oid,
+                                             binder_.check_as_,
+                                             old_columns_ == nullptr ? kNeedsInsert : kNeedsUpdate,
+                                             {assigned_.begin(), assigned_.end()}});
+}
+
+void AddDefaults(Binder& binder, const catalog::TableDescriptor& table, BoundAssignments* set) {
+  std::vector<bool> assigned(table.columns.size());
+  for (const auto& [position, value] : set->columns) assigned[position] = true;
+  for (size_t i = 0; i < table.columns.size(); ++i) {
+    const catalog::ColumnDescriptor& column = table.columns[i];
+    if (assigned[i] || column.hidden || !column.generated_sql.empty()) continue;
+    set->columns.emplace_back(i, binder.ColumnDefault(column));
+  }
+  // Values are computed in the order of the columns, which shows where two use one sequence.
+  std::sort(set->columns.begin(), set->columns.end(),
+            [](const auto& a, const auto& b) { return a.first < b.first; });
+}
+
+BoundAssignments BindAssignments(Binder& binder, const BoundModify& modify,
+                                 const std::vector<parser::Assignment>& list, Scope* scope) {
+  BoundAssignments out;
+  RowAssigner assigner(binder, *modify.table, modify.old_columns);
+  for (const parser::Assignment& assignment : list) {
+    if (!assignment.from_subselect) {
+      assigner.Assign(assignment.columns[0], *assignment.value, scope, Clause::kSet);
+      continue;
+    }
+    ExprPtr record = BindRowSubquery(binder, static_cast<const parser::SubqueryExpr&>(*assignment.value), assignment.columns.size(), scope, Clause::kSet);
+    const int id = binder.NewColumn(nullptr, "subquery");
+    for (size_t i = 0; i < assignment.columns.size(); ++i) {
+      const parser::TargetColumn& target = assignment.columns[i];
+      ExprPtr field = sql::BuildField(sql::MakeColumn(static_cast<uint32_t>(id), record->type), i);
+      assigner.Assign(target, std::move(field), target.location, scope, Clause::kSet);
+    }
+    out.records.emplace_back(id, std::move(record));
+  }
+  out.columns = assigner.TakeRow();
+  assigner.RequirePrivilege();
+  return out;
+}
+
+}  // namespace borealis::binder

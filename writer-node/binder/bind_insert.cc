@@ -1,0 +1,188 @@
+// Binds INSERT.
+#include "writer-node/binder/bind_modify.h"
+#include "writer-node/binder/bind_rules.h"
+
+namespace borealis::binder {
+namespace {
+
+// The columns that an INSERT names, or else all of the table's.
+class InsertTargets {
+ public:
+  InsertTargets(const catalog::TableDescriptor& table,
+                const std::vector<parser::TargetColumn>& named)
+      : named_(named) {
+    std::map<size_t, bool> whole;  // by position: whether the column is assigned as a whole
+    for (const parser::TargetColumn& target : named) {
+      const auto [entry, first] = whole.emplace(TargetPosition(table, target), target.path.empty());
+      if (!first && (entry->second || target.path.empty())) {
+        Fail("42701", "column \"" + target.name + "\" specified more than once", target.location);
+      }
+    }
+    for (const catalog::ColumnDescriptor& column : table.columns) {
+      if (named.empty() && !column.hidden) all_.push_back({column.name});
+    }
+  }
+
+  const std::vector<parser::TargetColumn>& list() const { return named_.empty() ? all_ : named_; }
+
+  // `location_of(i)` is where value i is written.
+  template <typename LocationOf>
+  void CheckWidth(size_t width, LocationOf location_of) const {
+    if (width > list().size()) {
+      Fail("42601", "INSERT has more expressions than target columns", location_of(list().size()));
+    }
+    if (width < named_.size()) {
+      Fail("42601", "INSERT has more target columns than expressions", named_[width].location);
+    }
+  }
+
+  std::vector<std::pair<size_t, ExprPtr>> BindRow(const std::vector<parser::ExprPtr>& values,
+                                                  RowAssigner* assigner, Scope* scope) const {
+    CheckWidth(values.size(), [&values](size_t i) { return values[i]->location; });
+    for (size_t i = 0; i < values.size(); ++i) {
+      assigner->Assign(list()[i], *values[i], scope, Clause::kValues);
+    }
+    return assigner->TakeRow();
+  }
+
+ private:
+  const std::vector<parser::TargetColumn>& named_;
+  std::vector<parser::TargetColumn> all_;
+};
+
+ExprPtr AddSourceColumn(Binder& binder, const std::string& name, const sql::Type& type,
+                        BoundModify* out) {
+  const int id = binder.NewColumn(nullptr, name);
+  out->source_columns.push_back({id, name, type});
+  return sql::MakeColumn(static_cast<uint32_t>(id), type);
+}
+
+// Whether the source is a bare VALUES list, whose items take the types of their columns and may be
+// DEFAULT.
+bool IsValuesList(const parser::SelectStmt& source) {
+  return !source.values.empty() && source.with.empty() && source.order_by.empty() &&
+         source.limit == nullptr && source.offset == nullptr;
+}
+
+void BindValuesList(Binder& binder, const parser::InsertStmt& insert, Scope* scope,
+                    BoundModify* out) {
+  const auto& rows = insert.source->values;
+  const InsertTargets targets(*out->table, insert.columns);
+  RowAssigner assigner(binder, *out->table, insert.overriding);
+  out->source = std::make_unique<Query>();
+  std::vector<size_t> positions;
+  for (const auto& row : rows) {
+    if (row.size() != rows[0].size()) {
+      Fail("42601", "VALUES lists must all be the same length", row[0]->location);
+    }
+    std::vector<ExprPtr>& values = out->source->values.emplace_back();
+    positions.clear();
+    for (auto& [position, value] : targets.BindRow(row, &assigner, scope)) {
+      positions.push_back(position);
+      values.push_back(std::move(value));
+    }
+  }
+  for (const size_t position : positions) {
+    const catalog::ColumnDescriptor& column = out->table->columns[position];
+    OutputColumn& output = out->source->outputs.emplace_back();
+    output.name = column.name;
+    output.type = column.type();
+    out->set.columns.emplace_back(position, AddSourceColumn(binder, column.name, output.type, out));
+  }
+  out->source->visible = positions.size();
+  assigner.RequirePrivilege();
+}
+
+// Gives a literal or parameter that the query returns without a type that of its column.
+void TypeUnknownOutput(Binder& binder, Query* query, size_t at, sql::Type type) {
+  type.typmod = -1;
+  OutputColumn& output = query->outputs[at];
+  if (output.expr != nullptr && query->op == parser::SetOp::kNone) {
+    const int location = output.expr->location;
+    output.expr = binder.CastTo(std::move(output.expr), type, location);
+    output.type = output.expr->type;
+    return;
+  }
+  std::vector<sql::Type> types;
+  for (size_t i = 0; i < at; ++i) types.push_back(query->outputs[i].type);
+  types.push_back(std::move(type));
+  binder.CoerceOutputs(query, types);
+}
+
+void BindSourceQuery(Binder& binder, const parser::InsertStmt& insert, Scope* scope,
+                     BoundModify* out) {
+  const catalog::TableDescriptor& table = *out->table;
+  const InsertTargets targets(table, insert.columns);
+  out->source = binder.BindSelect(*insert.source, scope, true);
+  Query* query = out->source.get();
+  const auto location_of = [query](size_t i) {
+    return query->outputs[i].expr == nullptr ? -1 : query->outputs[i].expr->location;
+  };
+  targets.CheckWidth(query->visible, location_of);
+  RowAssigner assigner(binder, table, insert.overriding);
+  for (size_t i = 0; i < query->visible; ++i) {
+    const parser::TargetColumn& target = targets.list()[i];
+    if (query->outputs[i].type.oid == sql::oid::kUnknown) {
+      sql::Type type = sql::BaseType(table.columns[TargetPosition(table, target)].type());
+      if (!target.path.empty()) {
+        type = target.path.back().field.empty() && sql::IsArrayType(type)
+                   ? sql::ElementType(type)
+                   : sql::Type{sql::oid::kText, -1};
+      }
+      TypeUnknownOutput(binder, query, i, std::move(type));
+    }
+    const OutputColumn& output = query->outputs[i];
+    assigner.Assign(target, AddSourceColumn(binder, output.name, output.type, out), location_of(i),
+                    scope, Clause::kValues);
+  }
+  out->set.columns = assigner.TakeRow();
+  assigner.RequirePrivilege();
+}
+
+}  // namespace
+
+BoundAssignments BindInsertedRow(Binder& binder, const catalog::TableDescriptor& table,
+                                 const std::vector<parser::TargetColumn>& columns,
+                                 const std::vector<parser::ExprPtr>& values,
+                                 parser::Overriding overriding, Scope* scope) {
+  RowAssigner assigner(binder, table, overriding);
+  BoundAssignments out;
+  out.columns = InsertTargets(table, columns).BindRow(values, &assigner, scope);
+  assigner.RequirePrivilege();
+  AddDefaults(binder, table, &out);
+  return out;
+}
+
+std::unique_ptr<BoundModify> BindInsertStmt(Binder& binder, const parser::InsertStmt& insert,
+                                            Scope* outer) {
+  auto out = BindTarget(binder, ModifyKind::kInsert, insert.table, insert.alias);
+  const catalog::TableDescriptor& table = *out->table;
+  Scope values(outer);
+  if (insert.source == nullptr) {
+    out->set = BindInsertedRow(binder, table, insert.columns, {}, insert.overriding, &values);
+  } else if (!IsValuesList(*insert.source)) {
+    BindSourceQuery(binder, insert, outer, out.get());
+  } else if (insert.source->values.size() == 1) {
+    out->set = BindInsertedRow(binder, table, insert.columns, insert.source->values[0],
+                               insert.overriding, &values);
+  } else {
+    BindValuesList(binder, insert, &values, out.get());
+  }
+  if (out->source != nullptr) AddDefaults(binder, table, &out->set);
+  const bool updates =
+      insert.on_conflict && insert.on_conflict->action == parser::ConflictAction::kUpdate;
+  out->rules = BindRules(binder, out->table, updates, false);
+  if (insert.on_conflict) BindConflictClause(binder, *insert.on_conflict, outer, out.get());
+  if (insert.returning.empty()) return out;
+  // RETURNING (xmax = 0) tells an inserted row from an updated one. The name is in a scope of its
+  // own, so that * omits it.
+  Scope system(outer);
+  out->xmax = binder.NewColumn(nullptr, "xmax");
+  system.unqualified.push_back({"xmax", out->xmax, {sql::oid::kXid, -1}});
+  Scope returning(&system);
+  out->new_columns = AddTargetRow(binder, *out, out->alias, &returning);
+  out->returning = BindReturningList(binder, insert.returning, &returning);
+  return out;
+}
+
+}  // namespace borealis::binder

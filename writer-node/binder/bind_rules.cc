@@ -1,0 +1,194 @@
+#include "writer-node/binder/bind_rules.h"
+
+#include <algorithm>
+#include <set>
+
+#include "writer-node/binder/guard.h"
+
+namespace borealis::binder {
+namespace {
+
+using catalog::ForeignKeyAction;
+
+// Binds stored text over the table's row, with column positions as slots.
+class StoredExprBinder {
+ public:
+  StoredExprBinder(Binder& binder, const catalog::TablePtr& table)
+      : binder_(binder), table_(table), scope_(nullptr) {}
+
+  ExprPtr Bind(const std::string& text, Clause clause) {
+    if (columns_.empty()) {
+      columns_ = binder_.NewRow(*table_, table_->name);
+      binder_.AddRowRelation(table_, table_->name, columns_, &scope_, true);
+    }
+    ExprPtr expr = binder_.BindCatalogExpr(text, &scope_, clause);
+    sql::Rewrite(&expr, [this](ExprPtr* e) {
+      if ((*e)->kind == sql::ExprKind::kColumn) (*e)->slot -= static_cast<uint32_t>(columns_[0].id);
+    });
+    return expr;
+  }
+
+  ExprPtr BindCondition(const std::string& text, Clause clause) {
+    return Folded(Check(sql::CoerceToBool(Bind(text, clause), "CHECK"), -1));
+  }
+
+  catalog::IndexExpressions BindIndex(const catalog::IndexDescriptor& index) {
+    catalog::IndexExpressions out;
+    for (const catalog::IndexColumn& part : index.columns) {
+      out.keys.push_back(part.expression_sql.empty()
+                             ? nullptr
+                             : Folded(binder_.ResolveUnknown(Bind(part.expression_sql, Clause::kIndex))));
+    }
+    if (!index.predicate_sql.empty()) {
+      out.predicate = BindCondition(index.predicate_sql, Clause::kIndexPredicate);
+    }
+    return out;
+  }
+
+  static ExprPtr Folded(ExprPtr expr) {
+    sql::FoldConstants(&expr);
+    return expr;
+  }
+
+ private:
+  Binder& binder_;
+  const catalog::TablePtr& table_;
+  Scope scope_;
+  std::vector<BoundColumn> columns_;  // numbered consecutively
+};
+
+std::vector<size_t> PositionsUsed(const catalog::TableDescriptor& table,
+                                  const catalog::IndexDescriptor& index,
+                                  const catalog::IndexExpressions& expressions) {
+  std::set<size_t> used;
+  const auto note = [&used](const sql::Expr& e) {
+    if (e.kind == sql::ExprKind::kColumn) used.insert(e.slot);
+    return true;
+  };
+  for (size_t i = 0; i < index.columns.size(); ++i) {
+    if (expressions.keys[i] != nullptr) {
+      sql::Visit(*expressions.keys[i], note);
+    } else {
+      used.insert(static_cast<size_t>(table.ColumnPosition(index.columns[i].column)));
+    }
+  }
+  if (expressions.predicate != nullptr) sql::Visit(*expressions.predicate, note);
+  return {used.begin(), used.end()};
+}
+
+TableRules BindOwnRules(Binder& binder, const catalog::TablePtr& table) {
+  binder.NoteTable(table);
+  TableRules rules;
+  rules.table = table;
+  StoredExprBinder stored(binder, table);
+  for (size_t i = 0; i < table->columns.size(); ++i) {
+    const catalog::ColumnDescriptor& column = table->columns[i];
+    if (column.generated_sql.empty()) continue;
+    ExprPtr value = stored.Bind(column.generated_sql, Clause::kGenerated);
+    rules.generated.emplace_back(
+        i, Check(sql::CoerceForColumn(std::move(value), column.type(), column.name), -1));
+  }
+  for (const catalog::ConstraintDescriptor& constraint : table->constraints) {
+    if (constraint.type == catalog::ConstraintType::kCheck) {
+      rules.checks.emplace_back(constraint.name,
+                                stored.BindCondition(constraint.check_sql, Clause::kCheck));
+    } else if (constraint.type == catalog::ConstraintType::kForeignKey) {
+      catalog::TablePtr parent = binder.catalog_.FindTable(constraint.ref_table);
+      if (parent == nullptr) Fail("XX000", "a foreign key's table is missing");
+      binder.NoteTable(parent);
+      rules.outbound.push_back({table, std::move(parent), &constraint});
+    }
+  }
+  std::sort(rules.checks.begin(), rules.checks.end(),
+            [](const auto& a, const auto& b) { return a.first < b.first; });
+  for (const catalog::IndexDescriptor& index : table->secondary) {
+    IndexRule& rule = rules.indexes.emplace_back();
+    if (!catalog::HasEntries(index)) continue;
+    rule.expressions = stored.BindIndex(index);
+    rule.positions = PositionsUsed(*table, index, rule.expressions);
+  }
+  return rules;
+}
+
+void BindActionValues(Binder& binder, ForeignKeyRule* rule) {
+  const catalog::ConstraintDescriptor& key = *rule->constraint;
+  const auto has = [&key](ForeignKeyAction action) {
+    return key.on_delete == action || key.on_update == action;
+  };
+  for (size_t i = 0; i < key.columns.size(); ++i) {
+    const catalog::ColumnDescriptor& column = *rule->child->FindColumn(key.columns[i]);
+    const auto assigned = [&column](ExprPtr value) {
+      return Check(sql::Coerce(std::move(value), column.type(), sql::CastContext::kAssignment), -1);
+    };
+    if (has(ForeignKeyAction::kSetDefault)) rule->defaults.push_back(binder.ColumnDefault(column));
+    if (has(ForeignKeyAction::kSetNull)) {
+      rule->nulls.push_back(assigned(sql::MakeNull(sql::BaseType(column.type()))));
+    }
+    if (key.on_update == ForeignKeyAction::kCascade) {
+      rule->cascades.push_back(
+          assigned(sql::MakeColumn(0, rule->parent->FindColumn(key.ref_columns[i])->type())));
+    }
+  }
+}
+
+// In the order of their creation, in which PostgreSQL fires their triggers.
+std::vector<ForeignKeyRule> BindInbound(Binder& binder, const catalog::TablePtr& table) {
+  std::vector<ForeignKeyRule> out;
+  for (const catalog::InboundForeignKey& key : binder.catalog_.ForeignKeysTo(table->id)) {
+    binder.NoteTable(key.child);
+    out.push_back({key.child, table, &key.child->constraints[key.constraint]});
+    BindActionValues(binder, &out.back());
+  }
+  std::sort(out.begin(), out.end(), [](const ForeignKeyRule& a, const ForeignKeyRule& b) {
+    return a.constraint->oid < b.constraint->oid;
+  });
+  return out;
+}
+
+}  // namespace
+
+catalog::IndexExpressions BindIndexExpressions(Binder& binder, const catalog::TablePtr& table,
+                                               const catalog::IndexDescriptor& index) {
+  return StoredExprBinder(binder, table).BindIndex(index);
+}
+
+sql::SqlResult<catalog::IndexExpressions> BindIndexExpressions(
+    const catalog::TableDescriptor& table, const catalog::IndexDescriptor& index,
+    const BindOptions& options) {
+  return Guard<catalog::IndexExpressions>(options, [&] {
+    Binder binder(options);
+    const auto shared = std::make_shared<const catalog::TableDescriptor>(table);
+    binder.NoteTable(shared);
+    return BindIndexExpressions(binder, shared, index);
+  });
+}
+
+RuleSetPtr BindRules(Binder& binder, const catalog::TablePtr& table, bool updates, bool deletes) {
+  auto rules = std::make_shared<RuleSet>();
+  rules->emplace(table->id, BindOwnRules(binder, table));
+  // A table, and whether its rows are deleted rather than updated.
+  using Step = std::pair<TableId, bool>;
+  std::vector<Step> pending;
+  if (updates) pending.emplace_back(table->id, false);
+  if (deletes) pending.emplace_back(table->id, true);
+  std::set<Step> seen;
+  while (!pending.empty()) {
+    const Step step = pending.back();
+    pending.pop_back();
+    if (!seen.insert(step).second) continue;
+    TableRules& parent = rules->at(step.first);
+    if (parent.inbound.empty()) parent.inbound = BindInbound(binder, parent.table);
+    for (const ForeignKeyRule& key : parent.inbound) {
+      const ForeignKeyAction action =
+          step.second ? key.constraint->on_delete : key.constraint->on_update;
+      if (action == ForeignKeyAction::kNoAction || action == ForeignKeyAction::kRestrict) continue;
+      if (!rules->contains(key.child->id)) {
+        rules->emplace(key.child->id, BindOwnRules(binder, key.child));
+      }
+      pending.emplace_back(key.child->id, step.second && action == ForeignKeyAction::kCascade);
+    }
+  }
+  return rules;
+}
+
+}  // namespace borealis::binder

@@ -1,0 +1,118 @@
+#include "writer-node/catalog/index_entries.h"
+
+#include <unordered_set>
+
+#include "common/sql/io.h"
+#include "common/sql/keywords.h"
+#include "common/sql/session_context.h"
+
+namespace borealis::catalog {
+namespace {
+
+sql::SqlStatus DuplicatedKey(const TableDescriptor& table, const IndexDescriptor& index,
+                             const sql::Row& values, const sql::EvalContext& eval) {
+  sql::SqlStatus error("23505", "could not create unique index \"" + index.name + "\"");
+  error.set_detail(DescribeIndexValues(table, index, values, eval) + " is duplicated.");
+  error.mutable_error().schema_name = table.schema;
+  error.mutable_error().table_name = table.name;
+  error.mutable_error().constraint_name = index.name;
+  return error;
+}
+
+}  // namespace
+
+sql::SqlResult<std::optional<sql::Row>> IndexValues(const IndexCodec& index,
+                                                    const IndexExpressions& expressions,
+                                                    sql::EvalContext* eval, const sql::Datum* row) {
+  if (expressions.predicate != nullptr) {
+    bool covered = false;
+    SQL_RETURN_IF_ERROR(sql::EvalPredicate(*expressions.predicate, *eval, row, &covered));
+    if (!covered) return std::optional<sql::Row>();
+  }
+  sql::Row values(index.column_count());
+  for (size_t i = 0; i < values.size(); ++i) {
+    if (const int position = index.positions()[i]; position >= 0) {
+      values[i] = row[position];
+    } else {
+      SQL_RETURN_IF_ERROR(sql::EvalInto(*expressions.keys[i], *eval, row, &values[i]));
+    }
+  }
+  return std::optional(std::move(values));
+}
+
+sql::SqlResult<std::optional<IndexEntry>> EntryOf(const TableCodec& codec,
+                                                  const IndexDescriptor& index,
+                                                  const IndexExpressions& expressions,
+                                                  sql::EvalContext* eval, const sql::Datum* row) {
+  if (!HasEntries(index)) return std::optional<IndexEntry>();
+  const IndexCodec& index_codec = codec.index(index.id);
+  SQL_ASSIGN_OR_RETURN(const auto values, IndexValues(index_codec, expressions, eval, row));
+  if (!values) return std::optional<IndexEntry>();
+  IndexEntry entry = codec.EntryOfValues(index_codec, *values, row);
+  SQL_RETURN_IF_ERROR(CheckKeyLength(index, entry.key));
+  return std::optional(std::move(entry));
+}
+
+sql::SqlStatus CheckKeyLength(const IndexDescriptor& index, ByteView key) {
+  if (key.size() <= wire::kKeyBytesMax) return {};
+  return {"54000", "index row size " + std::to_string(key.size()) + " exceeds maximum " +
+                       std::to_string(wire::kKeyBytesMax) + " for index \"" + index.name + "\""};
+}
+
+std::string DescribeIndexValues(const TableDescriptor& table, const IndexDescriptor& index,
+                                const sql::Row& values, const sql::EvalContext& eval) {
+  sql::IoContext io;
+  io.session = eval.session;
+  io.extra_float_digits = eval.extra_float_digits;
+  std::string names;
+  std::string texts;
+  for (size_t i = 0; i < values.size(); ++i) {
+    const IndexColumn& part = index.columns[i];
+    if (i > 0) {
+      names += ", ";
+      texts += ", ";
+    }
+    names += part.expression_sql.empty() ? sql::QuoteIdentifier(table.FindColumn(part.column)->name)
+                                         : part.expression_sql;
+    texts += values[i].is_null() ? "null" : sql::ToText(table.KeyType(part), values[i], io);
+  }
+  return "Key (" + names + ")=(" + texts + ")";
+}
+
+// The entries are written unchecked, which still records them as modifications for whoever reads
+// the range later from an older snapshot.
+sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const IndexDescriptor& index,
+                          const IndexExpressions& expressions, sql::EvalContext* eval) {
+  if (!HasEntries(index)) return {};
+  const TableCodec codec(table);
+  const IndexCodec& index_codec = codec.index(index.id);
+  const sql::RowDecoder decoder(RowColumnsOf(table));
+  txn::ScanSpec spec;
+  spec.start = codec.primary().prefix();
+  spec.end = wire::PrefixEnd(spec.start);
+  SQL_RETURN_IF_BASE_ERROR(txn->AddReadRange(spec.start, spec.end));
+  std::unordered_set<Bytes> seen;
+  sql::Row row(table.columns.size());
+  for (bool more = true; more;) {
+    if (eval->session != nullptr) SQL_RETURN_IF_ERROR(eval->session->CheckCancel());
+    SQL_ASSIGN_OR_RETURN_BASE(const txn::ScanPage page, txn->Scan(spec));
+    for (const txn::KeyValue& stored : page.rows) {
+      SQL_RETURN_IF_BASE_ERROR(decoder.Decode(stored.value, row.data()));
+      SQL_ASSIGN_OR_RETURN(const auto values,
+                           IndexValues(index_codec, expressions, eval, row.data()));
+      if (!values) continue;
+      if (index.unique && index_codec.CanCollide(*values) &&
+          !seen.insert(index_codec.KeyOfValues(*values)).second) {
+        return DuplicatedKey(table, index, *values, *eval);
+      }
+      const IndexEntry entry = codec.EntryOfValues(index_codec, *values, row.data());
+      SQL_RETURN_IF_ERROR(CheckKeyLength(index, entry.key));
+      SQL_RETURN_IF_BASE_ERROR(txn->Put(entry.key, entry.value, wire::AccessKind::kWriteUnchecked));
+    }
+    more = page.more;
+    spec.start = page.resume;
+  }
+  return {};
+}
+
+}  // namespace borealis::catalog

@@ -1,0 +1,198 @@
+#include "writer-node/executor/deferred.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "writer-node/executor/deferrable_unique.h"
+#include "writer-node/executor/foreign_key.h"
+#include "writer-node/executor/pending_checks.h"
+
+namespace borealis::executor {
+namespace {
+
+// Checks that are overtaken this often give up with 40001.
+constexpr int kCheckTurnsMax = 64;
+
+struct ConstraintModes {
+  std::optional<bool> all_deferred;
+  std::map<catalog::Oid, bool> deferred;  // set by name since the last ALL
+};
+
+// Shared, so that the list can be saved for undo without copying the values.
+using PendingList = std::vector<std::shared_ptr<const PendingCheck>>;
+
+struct DeferredState {
+  ConstraintModes modes;
+  PendingList pending;
+};
+
+DeferredState* FindDeferredState(txn::Txn* txn) {
+  return static_cast<DeferredState*>(txn->deferred().get());
+}
+
+DeferredState* DeferredStateOf(txn::Txn* txn) {
+  if (txn->deferred() == nullptr) txn->deferred() = std::make_shared<DeferredState>();
+  return FindDeferredState(txn);
+}
+
+const catalog::ConstraintDescriptor* ConstraintByOid(const catalog::TablePtr& table,
+                                                     catalog::Oid oid) {
+  if (table == nullptr) return nullptr;
+  const auto found = std::find_if(table->constraints.begin(), table->constraints.end(),
+                                  [oid](const auto& constraint) { return constraint.oid == oid; });
+  return found == table->constraints.end() ? nullptr : &*found;
+}
+
+SqlStatus RunCheck(ExecState* state, const PendingCheck& check) {
+  const catalog::CatalogSnapshot& catalog = *state->context.snapshot;
+  const catalog::TablePtr table = catalog.FindTable(check.owner);
+  const catalog::ConstraintDescriptor& constraint = *ConstraintByOid(table, check.constraint);
+  if (check.kind == PendingCheck::Kind::kUnique) {
+    return CheckDeferrableUnique(state, table, *table->FindIndex(constraint.index), check.values);
+  }
+  const catalog::TablePtr parent = catalog.FindTable(constraint.ref_table);
+  if (parent == nullptr) return sql::InternalError("a foreign key's table is missing");
+  const ForeignKey key(state, table, parent, constraint);
+  return check.kind == PendingCheck::Kind::kReferences ? key.CheckReferences(check.values, true)
+                                                       : key.CheckUnreferenced(check.values, false);
+}
+
+SqlResult<catalog::SnapshotPtr> CatalogOfStatement(const ExecContext& context) {
+  const Result<catalog::SnapshotPtr> catalog = context.catalog->ForTxn(context.txn);
+  if (!catalog.ok()) return FromTxn(catalog.status(), *context.txn, context.snapshot.get());
+  return (*catalog)->ForDatabase(context.snapshot->database().oid);
+}
+
+// In read committed the checks see what has been committed since the last statement, and run again
+// if they had to wait for a row that then changed.
+SqlStatus RunChecksAsStatement(ExecContext context, bool all) {
+  txn::Txn& txn = *context.txn;
+  txn.BeginStatement();
+  const planner::Plan no_plan;
+  for (int turn = 1;; ++turn) {
+    SQL_ASSIGN_OR_RETURN(context.snapshot, CatalogOfStatement(context));
+    ExecState state(no_plan, context);
+    SqlStatus status = RunPendingChecks(&state, all);
+    if (status.ok() || txn.failure() != txn::FailureKind::kStaleStatement ||
+        turn == kCheckTurnsMax) {
+      return status;
+    }
+    txn.RestartStatement();
+  }
+}
+
+// Returns all constraints of that name in the first schema that has one.
+SqlResult<std::vector<const catalog::ConstraintDescriptor*>> FindConstraints(
+    const catalog::CatalogSnapshot& catalog, const parser::RelationName& name,
+    const std::vector<std::string>& search_path) {
+  if (!name.catalog.empty() && name.catalog != catalog.database().name) {
+    return SqlStatus("0A000", "cross-database references are not implemented: \"" + name.catalog +
+                                  "." + name.schema + "." + name.name + "\"");
+  }
+  if (!name.schema.empty() && catalog.FindSchema(name.schema) == nullptr) {
+    return SqlStatus("3F000", "schema \"" + name.schema + "\" does not exist");
+  }
+  std::vector<const catalog::ConstraintDescriptor*> found;
+  for (const std::string& schema : name.schema.empty() ? search_path : std::vector{name.schema}) {
+    for (const auto& [id, table] : catalog.tables()) {
+      if (table->schema != schema) continue;
+      if (const auto* constraint = table->FindConstraint(name.name)) found.push_back(constraint);
+    }
+    if (!found.empty()) return found;
+  }
+  return SqlStatus("42704", "constraint \"" + name.name + "\" does not exist");
+}
+
+}  // namespace
+
+bool IsDeferred(txn::Txn& txn, const catalog::ConstraintDescriptor& constraint) {
+  if (!constraint.deferrable) return false;
+  const DeferredState* state = FindDeferredState(&txn);
+  if (state == nullptr) return constraint.initially_deferred;
+  const auto named = state->modes.deferred.find(constraint.oid);
+  if (named != state->modes.deferred.end()) return named->second;
+  return state->modes.all_deferred.value_or(constraint.initially_deferred);
+}
+
+void Defer(txn::Txn* txn, PendingCheck check) {
+  DeferredState* state = DeferredStateOf(txn);
+  state->pending.push_back(std::make_shared<const PendingCheck>(std::move(check)));
+  txn->OnUndo([state] { state->pending.pop_back(); });
+}
+
+SqlStatus RunPendingChecks(ExecState* state, bool all) {
+  txn::Txn& txn = state->txn();
+  if (!HasDeferredChecks(&txn)) return {};
+  DeferredState* deferred = FindDeferredState(&txn);
+  // Those of one constraint and kind run together, so that many small statements cost one look-up.
+  std::vector<PendingCheck> due;
+  std::map<std::pair<catalog::Oid, PendingCheck::Kind>, size_t> position;
+  PendingList kept;
+  for (const auto& check : deferred->pending) {
+    SQL_RETURN_IF_ERROR(state->CheckCancel());
+    const catalog::TablePtr table = state->context.snapshot->FindTable(check->owner);
+    const auto* constraint = ConstraintByOid(table, check->constraint);
+    if (constraint == nullptr) continue;  // it was dropped
+    if (!all && IsDeferred(txn, *constraint)) {
+      kept.push_back(check);
+      continue;
+    }
+    const auto [at, first] = position.emplace(std::pair(check->constraint, check->kind), due.size());
+    if (first) {
+      due.push_back(*check);
+    } else {
+      std::vector<Row>& values = due[at->second].values;
+      values.insert(values.end(), check->values.begin(), check->values.end());
+    }
+  }
+  for (const PendingCheck& check : due) SQL_RETURN_IF_ERROR(RunCheck(state, check));
+  txn.OnUndo([deferred, before = std::exchange(deferred->pending, std::move(kept))] {
+    deferred->pending = before;
+  });
+  return {};
+}
+
+bool HasDeferredChecks(txn::Txn* txn) {
+  const DeferredState* state = FindDeferredState(txn);
+  return state != nullptr && !state->pending.empty();
+}
+
+SqlStatus CheckDeferredConstraints(const ExecContext& context) {
+  return HasDeferredChecks(context.txn) ? RunChecksAsStatement(context, true) : SqlStatus();
+}
+
+SqlStatus SetConstraints(const ExecContext& context, const std::vector<parser::RelationName>& names,
+                         const std::vector<std::string>& search_path, bool deferred) {
+  DeferredState* state = DeferredStateOf(context.txn);
+  ConstraintModes modes = names.empty() ? ConstraintModes{deferred, {}} : state->modes;
+  context.txn->BeginStatement();
+  for (const parser::RelationName& name : names) {
+    SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog, CatalogOfStatement(context));
+    SQL_ASSIGN_OR_RETURN(const auto constraints, FindConstraints(*catalog, name, search_path));
+    for (const catalog::ConstraintDescriptor* constraint : constraints) {
+      if (deferred && !constraint->deferrable) {
+        return {"42809", "constraint \"" + name.name + "\" is not deferrable"};
+      }
+      modes.deferred[constraint->oid] = deferred;
+    }
+  }
+  context.txn->OnUndo(
+      [state, before = std::exchange(state->modes, std::move(modes))] { state->modes = before; });
+  if (deferred || state->pending.empty()) return {};
+  return RunChecksAsStatement(context, false);
+}
+
+SqlStatus CheckNoPendingChecks(txn::Txn* txn, const catalog::TableDescriptor& table,
+                               std::string_view command) {
+  const DeferredState* state = FindDeferredState(txn);
+  if (state == nullptr ||
+      std::none_of(state->pending.begin(), state->pending.end(),
+                   [&table](const auto& check) { return check->changed == table.id; })) {
+    return {};
+  }
+  return {"55006", "cannot " + std::string(command) + " \"" + table.name +
+                       "\" because it has pending trigger events"};
+}
+
+}  // namespace borealis::executor

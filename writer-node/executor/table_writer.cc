@@ -1,0 +1,253 @@
+#include "writer-node/executor/table_writer.h"
+
+#include <algorithm>
+
+#include "writer-node/executor/constraint_errors.h"
+#include "writer-node/executor/foreign_key.h"
+
+namespace borealis::executor {
+namespace {
+
+txn::AccessKind AccessKindOf(const catalog::IndexEntry& entry) {
+  return entry.exclusive ? txn::AccessKind::kUpdate : txn::AccessKind::kWriteUnchecked;
+}
+
+// Only such an index can be the target of a foreign key.
+bool IsReferenceable(const catalog::IndexDescriptor& index) {
+  return index.unique && !index.deferrable && index.predicate_sql.empty() &&
+         std::all_of(index.columns.begin(), index.columns.end(),
+                     [](const catalog::IndexColumn& part) { return part.expression_sql.empty(); });
+}
+
+size_t CountNulls(const Row& values) {
+  return static_cast<size_t>(
+      std::count_if(values.begin(), values.end(), [](const Datum& d) { return d.is_null(); }));
+}
+
+bool AreIdentical(const Row& a, const Row& b) {
+  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
+                    [](const Datum& x, const Datum& y) { return sql::Identical(x, y); });
+}
+
+}  // namespace
+
+TableWriter::TableWriter(ExecState* state, const binder::RuleSet& rules, TableId table,
+                         int update_depth)
+    : state_(state),
+      changes_(StatementChanges::Of(state)),
+      all_rules_(rules),
+      rules_(rules.at(table)),
+      codec_(state->codec(rules_.table)),
+      update_depth_(update_depth) {}
+
+SqlStatus TableWriter::Complete(Row* row) {
+  if (table().columns.back().hidden && row->back().is_null()) {
+    SQL_ASSIGN_OR_RETURN_BASE(const int64_t id, state_->context.catalog->NewRowId());
+    row->back() = Datum::Int(id);
+  }
+  for (const auto& [position, expr] : rules_.generated) {
+    SQL_ASSIGN_OR_RETURN((*row)[position], state_->Eval(*expr, *row));
+  }
+  for (size_t i = 0; i < row->size(); ++i) {
+    if (table().columns[i].not_null && (*row)[i].is_null()) {
+      return NotNullViolation(*state_, table(), i, *row);
+    }
+  }
+  for (const auto& [name, condition] : rules_.checks) {
+    SQL_ASSIGN_OR_RETURN(const Datum holds, state_->Eval(*condition, *row));
+    if (!holds.is_null() && !holds.is_true()) return CheckViolation(*state_, table(), name, *row);
+  }
+  return {};
+}
+
+SqlResult<std::optional<catalog::IndexEntry>> TableWriter::EntryOf(size_t index, const Row& row) {
+  if (row.empty()) return std::optional<catalog::IndexEntry>();
+  return catalog::EntryOf(codec_, table().secondary[index], rules_.indexes[index].expressions,
+                          &state_->eval, row.data());
+}
+
+// Requires that the index holds the row.
+SqlResult<Row> TableWriter::IndexValuesOf(const catalog::IndexDescriptor& index, const Row& row) {
+  const catalog::IndexExpressions none;
+  const catalog::IndexExpressions& expressions =
+      &index == &table().primary
+          ? none
+          : rules_.indexes[static_cast<size_t>(&index - table().secondary.data())].expressions;
+  SQL_ASSIGN_OR_RETURN(auto values, catalog::IndexValues(codec_.index(index.id), expressions,
+                                                         &state_->eval, row.data()));
+  return std::move(values).value_or(Row());
+}
+
+SqlResult<std::vector<UniqueKey>> TableWriter::UniqueKeysOf(const Row& row) {
+  std::vector<UniqueKey> keys{{codec_.PrimaryKey(row.data()), &table().primary}};
+  SQL_RETURN_IF_ERROR(catalog::CheckKeyLength(table().primary, keys[0].key));
+  for (size_t i = 0; i < table().secondary.size(); ++i) {
+    if (!table().secondary[i].unique) continue;
+    SQL_ASSIGN_OR_RETURN(auto entry, EntryOf(i, row));
+    if (entry && entry->exclusive) keys.push_back({std::move(entry->key), &table().secondary[i]});
+  }
+  return keys;
+}
+
+SqlResult<TableWriter::Step> TableWriter::Prepare(const RowChange& change) {
+  Step step;
+  if (!change.before.empty()) step.old_key = codec_.PrimaryKey(change.before.data());
+  if (!change.after.empty()) step.new_key = codec_.PrimaryKey(change.after.data());
+  SQL_RETURN_IF_ERROR(catalog::CheckKeyLength(table().primary, step.new_key));
+  const bool stays = step.old_key == step.new_key;
+  if (!stays) step.kind = txn::AccessKind::kUpdate;
+  const auto unchanged = [&change](size_t position) {
+    return sql::Identical(change.before[position], change.after[position]);
+  };
+  for (size_t i = 0; i < rules_.indexes.size(); ++i) {
+    const std::vector<size_t>& positions = rules_.indexes[i].positions;
+    if (stays && std::all_of(positions.begin(), positions.end(), unchanged)) continue;
+    EntryChange entry;
+    entry.index = i;
+    SQL_ASSIGN_OR_RETURN(entry.before, EntryOf(i, change.before));
+    SQL_ASSIGN_OR_RETURN(entry.after, EntryOf(i, change.after));
+    if ((!entry.before && !entry.after) || (stays && !entry.moves())) continue;
+    if (IsReferenceable(table().secondary[i])) step.kind = txn::AccessKind::kUpdate;
+    step.entries.push_back(std::move(entry));
+  }
+  return step;
+}
+
+SqlStatus TableWriter::RemoveOldKeys(const Step& step) {
+  if (step.old_key.empty()) return {};
+  SQL_RETURN_IF_ERROR(state_->TxnError(state_->txn().Lock(step.old_key, step.kind).status()));
+  if (step.new_key != step.old_key) {
+    SQL_RETURN_IF_ERROR(changes_.Write(step.old_key, std::nullopt, step.kind));
+  }
+  for (const EntryChange& entry : step.entries) {
+    if (!entry.before || !entry.moves()) continue;
+    SQL_RETURN_IF_ERROR(
+        changes_.Write(entry.before->key, std::nullopt, AccessKindOf(*entry.before)));
+  }
+  return {};
+}
+
+// Locks first and looks second: whoever held a lock has ended then, and a snapshot that is taken
+// only now sees what it left.
+SqlStatus TableWriter::RequireFree(std::span<const RowChange> changes,
+                                   const std::vector<Step>& steps) {
+  std::vector<Bytes> keys;
+  std::vector<std::pair<size_t, const catalog::IndexDescriptor*>> owners;  // parallel to keys
+  for (size_t i = 0; i < steps.size(); ++i) {
+    if (!steps[i].new_key.empty() && steps[i].new_key != steps[i].old_key) {
+      keys.push_back(steps[i].new_key);
+      owners.emplace_back(i, &table().primary);
+    }
+    for (const EntryChange& entry : steps[i].entries) {
+      if (!entry.after || !entry.after->exclusive || !entry.moves()) continue;
+      keys.push_back(entry.after->key);
+      owners.emplace_back(i, &table().secondary[entry.index]);
+    }
+  }
+  if (keys.empty()) return {};
+  txn::Txn& txn = state_->txn();
+  for (size_t i = 0; i < keys.size(); ++i) {
+    current_ = owners[i].first;
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    SQL_RETURN_IF_ERROR(state_->TxnError(txn.Lock(keys[i], txn::AccessKind::kUpdate).status()));
+  }
+  const auto stored = txn.Exist(keys);
+  if (!stored.ok()) return state_->TxnError(stored.status());
+  std::unordered_set<std::string_view> seen;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const std::optional<Bytes>* own = changes_.HeldBack(keys[i]);
+    const bool taken = own != nullptr ? own->has_value() : (*stored)[i];
+    if (!taken && seen.insert(keys[i]).second) continue;
+    current_ = owners[i].first;
+    const catalog::IndexDescriptor& index = *owners[i].second;
+    SQL_ASSIGN_OR_RETURN(const Row values, IndexValuesOf(index, changes[current_].after));
+    return UniqueViolation(*state_, table(), index, values);
+  }
+  return {};
+}
+
+SqlStatus TableWriter::WriteNewKeys(const RowChange& change, Step* step) {
+  if (change.after.empty()) return {};
+  SQL_RETURN_IF_ERROR(
+      changes_.Write(step->new_key, codec_.EncodeRow(change.after.data()), step->kind));
+  for (EntryChange& entry : step->entries) {
+    if (!entry.after) continue;
+    SQL_RETURN_IF_ERROR(changes_.Write(entry.after->key, std::move(entry.after->value),
+                                       AccessKindOf(*entry.after)));
+    const catalog::IndexDescriptor& index = table().secondary[entry.index];
+    if (!index.deferrable) continue;
+    SQL_ASSIGN_OR_RETURN(Row values, IndexValuesOf(index, change.after));
+    if (!codec_.index(index.id).CanCollide(values)) continue;
+    SQL_RETURN_IF_ERROR(AddValues(std::move(values), &events().unique[entry.index]));
+  }
+  return {};
+}
+
+SqlStatus TableWriter::NoteReferences(const RowChange& change) {
+  for (size_t i = 0; !change.after.empty() && i < rules_.outbound.size(); ++i) {
+    const catalog::ConstraintDescriptor& key = *rules_.outbound[i].constraint;
+    Row values = ColumnValues(table(), key.columns, change.after);
+    const size_t nulls = CountNulls(values);
+    if (nulls == values.size() || (nulls > 0 && !key.match_full)) continue;
+    if (!change.before.empty() &&
+        AreIdentical(values, ColumnValues(table(), key.columns, change.before))) {
+      continue;
+    }
+    SQL_RETURN_IF_ERROR(AddValues(std::move(values), &events().references[i]));
+  }
+  return {};
+}
+
+SqlStatus TableWriter::NoteLostKeys(const RowChange& change) {
+  for (size_t i = 0; !change.before.empty() && i < rules_.inbound.size(); ++i) {
+    const std::vector<ColumnId>& columns = rules_.inbound[i].constraint->ref_columns;
+    Row before = ColumnValues(table(), columns, change.before);
+    Row after = change.after.empty() ? Row() : ColumnValues(table(), columns, change.after);
+    if (CountNulls(before) > 0 || AreIdentical(before, after)) continue;
+    SQL_RETURN_IF_ERROR(ChargeEvents(MemoryOf(before) + MemoryOf(after)));
+    LostKeys& lost = events().lost[i];
+    (after.empty() ? lost.deleted : lost.updated).push_back(std::move(before));
+    if (!after.empty()) lost.updated_to.push_back(std::move(after));
+  }
+  return {};
+}
+
+SqlStatus TableWriter::AddValues(Row values, ValueList* list) {
+  Bytes encoded;
+  for (const Datum& value : values) sql::EncodeDatum(value, &encoded);
+  const size_t bytes = MemoryOf(values) + sizeof(Bytes) + encoded.size();
+  if (!list->seen.insert(std::move(encoded)).second) return {};
+  list->rows.push_back(std::move(values));
+  return ChargeEvents(bytes);
+}
+
+SqlStatus TableWriter::ChargeEvents(size_t bytes) {
+  events().charged += bytes;
+  return state_->Charge(bytes);
+}
+
+ChangeEvents& TableWriter::events() {
+  if (events_ == nullptr) events_ = changes_.AddEvents(all_rules_, table().id, update_depth_);
+  return *events_;
+}
+
+SqlStatus TableWriter::Apply(std::span<const RowChange> changes) {
+  std::vector<Step> steps;
+  steps.reserve(changes.size());
+  for (current_ = 0; current_ < changes.size(); ++current_) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    SQL_ASSIGN_OR_RETURN(Step step, Prepare(changes[current_]));
+    SQL_RETURN_IF_ERROR(RemoveOldKeys(step));
+    steps.push_back(std::move(step));
+  }
+  SQL_RETURN_IF_ERROR(RequireFree(changes, steps));
+  for (current_ = 0; current_ < changes.size(); ++current_) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    SQL_RETURN_IF_ERROR(WriteNewKeys(changes[current_], &steps[current_]));
+    SQL_RETURN_IF_ERROR(NoteReferences(changes[current_]));
+    SQL_RETURN_IF_ERROR(NoteLostKeys(changes[current_]));
+  }
+  return {};
+}
+
+}  // namespace borealis::executor

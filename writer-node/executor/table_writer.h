@@ -1,0 +1,88 @@
+// Changes the rows of one table and their index entries. Internal to the executor.
+//
+// Accesses (docs/design/transactions.md): a row that is inserted or deleted, or one of whose unique
+// keys gets another value, takes UPDATE on the row and on each unique entry that appears or goes.
+// Other updates take NO KEY UPDATE on the row. Entries of non-unique indexes are written unchecked.
+// Values count, not which columns are named: programs write all columns of a row each time they
+// save it.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "writer-node/executor/statement_changes.h"
+
+namespace borealis::executor {
+
+// A row before and after a change. An empty row stands for none; every table has a column.
+struct RowChange {
+  Row before;
+  Row after;
+};
+
+// The key under which a unique index holds a row.
+struct UniqueKey {
+  Bytes key;
+  const catalog::IndexDescriptor* index = nullptr;
+};
+
+// Lives within one turn of an execution.
+class TableWriter {
+ public:
+  // `update_depth` counts the referential actions that led to these changes.
+  TableWriter(ExecState* state, const binder::RuleSet& rules, TableId table, int update_depth = 0);
+
+  const catalog::TableDescriptor& table() const { return *rules_.table; }
+  const catalog::TableCodec& codec() const { return codec_; }
+
+  // Computes the generated columns and the hidden row id of a new row, and checks NOT NULL and
+  // CHECK constraints.
+  SqlStatus Complete(Row* row);
+  // Returns the keys that must be free for a new row, the primary key first.
+  SqlResult<std::vector<UniqueKey>> UniqueKeysOf(const Row& row);
+
+  // Locks, checks uniqueness, writes, and leaves foreign keys and deferrable constraints to
+  // StatementChanges::Finish(). A key that one of the rows gives up is free for another. New rows
+  // must be complete.
+  SqlStatus Apply(std::span<const RowChange> changes);
+  // Returns the position of the change that Apply() failed at.
+  size_t failed_at() const { return current_; }
+
+ private:
+  struct EntryChange {
+    size_t index = 0;  // position in table().secondary
+    std::optional<catalog::IndexEntry> before;
+    std::optional<catalog::IndexEntry> after;
+    bool moves() const { return !before || !after || before->key != after->key; }
+  };
+  struct Step {
+    Bytes old_key;  // empty if there is no such row
+    Bytes new_key;
+    txn::AccessKind kind = txn::AccessKind::kNoKeyUpdate;
+    std::vector<EntryChange> entries;  // only those that change
+  };
+
+  SqlResult<std::optional<catalog::IndexEntry>> EntryOf(size_t index, const Row& row);
+  SqlResult<Row> IndexValuesOf(const catalog::IndexDescriptor& index, const Row& row);
+  SqlResult<Step> Prepare(const RowChange& change);
+  SqlStatus RemoveOldKeys(const Step& step);
+  SqlStatus RequireFree(std::span<const RowChange> changes, const std::vector<Step>& steps);
+  SqlStatus WriteNewKeys(const RowChange& change, Step* step);
+  SqlStatus NoteReferences(const RowChange& change);
+  SqlStatus NoteLostKeys(const RowChange& change);
+  SqlStatus AddValues(Row values, ValueList* list);
+  SqlStatus ChargeEvents(size_t bytes);
+  ChangeEvents& events();
+
+  ExecState* const state_;
+  StatementChanges& changes_;
+  const binder::RuleSet& all_rules_;
+  const binder::TableRules& rules_;
+  const catalog::TableCodec& codec_;
+  const int update_depth_;
+  ChangeEvents* events_ = nullptr;  // made at first use
+  size_t current_ = 0;
+};
+
+}  // namespace borealis::executor
