@@ -53,10 +53,10 @@ void RowAssigner::Assign(const parser::TargetColumn& target, ExprPtr value, int 
     result = Check(sql::CoerceForColumn(std::move(value), column.type(), column.name), location);
   } else {
     if (first) {
-      result = old_columns_ == nullptr
-                   ? sql::MakeNull(column.type())
-                   : sql::MakeColumn(static_cast<uint32_t>((*old_columns_)[position].id),
-                                     column.type());
+      result =
+          old_columns_ == nullptr
+              ? sql::MakeNull(column.type())
+              : sql::MakeColumn(static_cast<uint32_t>((*old_columns_)[position].id), column.type());
     }
     result = BindAssignment(binder_, std::move(result), column.name, target.path, std::move(value),
                             scope, clause, target.location);
@@ -68,9 +68,9 @@ void RowAssigner::CheckWritable(const catalog::ColumnDescriptor& column) const {
   const bool generated = !column.generated_sql.empty();
   if (!generated && (column.identity != 'a' || overriding_ == parser::Overriding::kSystem)) return;
   const std::string name = "\"" + column.name + "\"";
-  const std::string detail =
-      "Column " + name +
-      (generated ? " is a generated column." : " is an identity column defined as GENERATED ALWAYS.");
+  const std::string detail = "Column " + name +
+                             (generated ? " is a generated column."
+                                        : " is an identity column defined as GENERATED ALWAYS.");
   if (old_columns_ != nullptr) {
     Fail("428C9", "column " + name + " can only be updated to DEFAULT", -1, "", detail);
   }
@@ -116,7 +116,9 @@ BoundAssignments BindAssignments(Binder& binder, const BoundModify& modify,
       assigner.Assign(assignment.columns[0], *assignment.value, scope, Clause::kSet);
       continue;
     }
-    ExprPtr record = BindRowSubquery(binder, static_cast<const parser::SubqueryExpr&>(*assignment.value), assignment.columns.size(), scope, Clause::kSet);
+    ExprPtr record =
+        BindRowSubquery(binder, static_cast<const parser::SubqueryExpr&>(*assignment.value),
+                        assignment.columns.size(), scope, Clause::kSet);
     const int id = binder.NewColumn(nullptr, "subquery");
     for (size_t i = 0; i < assignment.columns.size(); ++i) {
       const parser::TargetColumn& target = assignment.columns[i];

@@ -76,8 +76,8 @@ bool IsInferred(const catalog::TableDescriptor& table, const catalog::IndexDescr
       named[i] = true;
       const sql::Type type = table.KeyType(part);
       found |= (key.opclass.empty() || HasOperatorClass(part, type, key.opclass)) &&
-               (!key.collation || sql::CollationOid(key.collation->get()) ==
-                                      sql::CollationOid(type.collation.get()));
+               (!key.collation ||
+                sql::CollationOid(key.collation->get()) == sql::CollationOid(type.collation.get()));
     }
     if (!found) return false;
   }

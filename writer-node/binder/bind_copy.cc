@@ -60,8 +60,9 @@ void BindCopyFilter(Binder& binder, const parser::Expr& where, BoundModify* inse
   Scope scope(nullptr);
   insert->new_columns = binder.NewRow(*insert->table, insert->alias);
   binder.AddRowRelation(insert->table, insert->alias, insert->new_columns, &scope, true);
-  insert->where = Check(
-      sql::CoerceToBool(binder.BindExpr(where, &scope, Clause::kCopyWhere), "WHERE"), where.location);
+  insert->where =
+      Check(sql::CoerceToBool(binder.BindExpr(where, &scope, Clause::kCopyWhere), "WHERE"),
+            where.location);
   std::set<int> used;
   CollectColumns(*binder.statement(), *insert->where, &used);
   if (sql::HasSubplans(*insert->where)) {

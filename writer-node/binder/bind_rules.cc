@@ -35,9 +35,9 @@ class StoredExprBinder {
   catalog::IndexExpressions BindIndex(const catalog::IndexDescriptor& index) {
     catalog::IndexExpressions out;
     for (const catalog::IndexColumn& part : index.columns) {
-      out.keys.push_back(part.expression_sql.empty()
-                             ? nullptr
-                             : Folded(binder_.ResolveUnknown(Bind(part.expression_sql, Clause::kIndex))));
+      out.keys.push_back(part.expression_sql.empty() ? nullptr
+                                                     : Folded(binder_.ResolveUnknown(Bind(
+                                                           part.expression_sql, Clause::kIndex))));
     }
     if (!index.predicate_sql.empty()) {
       out.predicate = BindCondition(index.predicate_sql, Clause::kIndexPredicate);

@@ -11,7 +11,8 @@ namespace {
 
 using sql::ExprKind;
 
-// Nested ANDs and ORs on both sides can take exponential time; a proof gives up after so many steps.
+// Nested ANDs and ORs on both sides can take exponential time; a proof gives up after so many
+// steps.
 constexpr int kProofStepsMax = 10'000;
 
 // The orders of a value relative to a constant, as bits.

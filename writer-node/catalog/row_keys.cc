@@ -124,7 +124,8 @@ std::vector<sql::RowColumn> RowColumnsOf(const TableDescriptor& table) {
     ByteReader in(column.missing);
     sql::Datum& missing = columns.back().missing;
     if (!sql::DecodeDatum(&in, &missing).ok()) continue;
-    if (sql::BaseType(columns.back().type).oid == sql::oid::kInterval && missing.kind() == sql::DatumKind::kString) {
+    if (sql::BaseType(columns.back().type).oid == sql::oid::kInterval &&
+        missing.kind() == sql::DatumKind::kString) {
       missing = sql::Datum::EncodedInterval(Bytes(missing.string_value()));
     }
   }

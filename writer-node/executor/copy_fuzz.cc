@@ -42,8 +42,7 @@ void FuzzOne(ByteView input) {
     if ((flags & 8) != 0) options.escape = '\\';
   }
   const ByteView bytes = in.Take(in.left());
-  BOREALIS_CHECK(Parse(options, bytes, piece) ==
-                 Parse(options, bytes, bytes.size() + 1));
+  BOREALIS_CHECK(Parse(options, bytes, piece) == Parse(options, bytes, bytes.size() + 1));
 }
 
 std::vector<Bytes> FuzzSeeds() {

@@ -138,7 +138,8 @@ SqlStatus RunPendingChecks(ExecState* state, bool all) {
       kept.push_back(check);
       continue;
     }
-    const auto [at, first] = position.emplace(std::pair(check->constraint, check->kind), due.size());
+    const auto [at, first] =
+        position.emplace(std::pair(check->constraint, check->kind), due.size());
     if (first) {
       due.push_back(*check);
     } else {

@@ -1,7 +1,9 @@
 // Scans of stored tables: whole, by ranges of an index, by whole unique keys.
 #include <algorithm>
 #include <map>
+#include <unordered_set>
 
+#include "writer-node/executor/key_ranges.h"
 #include "writer-node/executor/point_keys.h"
 #include "writer-node/executor/row_source.h"
 
@@ -42,93 +44,75 @@ class TableScanOp final : public Operator {
 class IndexScanOp final : public Operator {
  public:
   IndexScanOp(ExecState* state, const planner::IndexScan& node)
-      : state_(state),
-        node_(node),
-        reader_(state, node),
-        index_(reader_.codec().index(node.index)),
-        walker_(&reader_, &index_, node.index_only) {}
+      : state_(state), node_(node), reader_(state, node) {
+    AddConditions(node);
+    for (const planner::IndexRange& alternative : node.alternatives) AddConditions(alternative);
+  }
 
   SqlStatus Open() override {
     state_->Release(std::exchange(charged_, 0));
-    RangeValues values;
-    for (const auto& expr : node_.equal) {
-      Datum value;
-      if (expr != nullptr) {
-        SQL_ASSIGN_OR_RETURN(value, state_->Eval(*expr));
+    seen_.clear();
+    current_ = 0;
+    for (Part& part : parts_) {
+      std::vector<KeyRange> ranges;
+      for (const planner::IndexRange* conditions : part.conditions) {
+        SQL_RETURN_IF_ERROR(AppendKeyRanges(state_, *part.index, *conditions, &ranges));
       }
-      values.equal.push_back(std::move(value));
+      NormalizeKeyRanges(&ranges);
+      for (const KeyRange& range : ranges) {
+        SQL_RETURN_IF_ERROR(Charge(sizeof(KeyRange) + range.start.size() + range.end.size()));
+      }
+      part.walker->Start(std::move(ranges), node_.backward);
     }
-    SQL_RETURN_IF_ERROR(EvalBound(node_.lower, &values.lower, &values.lower_inclusive));
-    SQL_RETURN_IF_ERROR(EvalBound(node_.upper, &values.upper, &values.upper_inclusive));
-    std::vector<KeyRange> ranges;
-    if (node_.any_position >= 0) {
-      SQL_ASSIGN_OR_RETURN(ranges, RangesOfAny(std::move(values)));
-    } else if (KeyRange range; MakeRange(index_, values, &range.start, &range.end)) {
-      ranges.push_back(std::move(range));
-    }
-    walker_.Start(std::move(ranges), node_.backward);
     return {};
   }
 
   SqlResult<bool> Next(Row* row) override {
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, walker_.Next(row));
-      if (!more) return false;
-      SQL_ASSIGN_OR_RETURN(bool passes, state_->Passes(node_.filter, *row));
+    while (current_ < parts_.size()) {
+      SQL_ASSIGN_OR_RETURN(const bool more, parts_[current_].walker->Next(row));
+      if (!more) {
+        ++current_;
+        continue;
+      }
+      if (parts_.size() > 1) {
+        const auto [key, first] = seen_.insert(reader_.codec().PrimaryKey(row->data()));
+        if (!first) continue;
+        SQL_RETURN_IF_ERROR(Charge(2 * sizeof(Bytes) + key->size()));
+      }
+      SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(node_.filter, *row));
       if (passes) return true;
     }
+    return false;
   }
 
  private:
-  // One for each value, in the order of the index.
-  SqlResult<std::vector<KeyRange>> RangesOfAny(RangeValues values) {
-    std::map<Bytes, Bytes> found;  // end by start
-    Datum& value = values.equal[static_cast<size_t>(node_.any_position)];
-    const auto add = [&]() -> SqlStatus {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      Bytes start, end;
-      if (!MakeRange(index_, values, &start, &end)) return {};
-      const size_t bytes = sizeof(KeyRange) + start.size() + end.size();
-      if (!found.emplace(std::move(start), std::move(end)).second) return {};
-      charged_ += bytes;
-      return state_->Charge(bytes);
-    };
-    for (const auto& expr : node_.any) {
-      SQL_ASSIGN_OR_RETURN(const Datum item, state_->Eval(*expr));
-      if (!node_.any_is_array) {
-        value = item;
-        SQL_RETURN_IF_ERROR(add());
-      } else if (!item.is_null()) {
-        for (const Datum& element : item.array_value().elements) {
-          value = element;
-          SQL_RETURN_IF_ERROR(add());
-        }
-      }
-    }
-    std::vector<KeyRange> ranges;
-    ranges.reserve(found.size());
-    while (!found.empty()) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      auto range = found.extract(found.begin());
-      ranges.push_back({std::move(range.key()), std::move(range.mapped())});
-    }
-    return ranges;
+  // What is read by one index.
+  struct Part {
+    const catalog::IndexCodec* index = nullptr;
+    std::unique_ptr<RangeWalker> walker;
+    std::vector<const planner::IndexRange*> conditions;
+  };
+
+  void AddConditions(const planner::IndexRange& conditions) {
+    const catalog::IndexCodec* index = &reader_.codec().index(conditions.index);
+    const auto known = std::find_if(parts_.begin(), parts_.end(),
+                                    [index](const Part& part) { return part.index == index; });
+    if (known != parts_.end()) return known->conditions.push_back(&conditions);
+    parts_.push_back(
+        {index, std::make_unique<RangeWalker>(&reader_, index, node_.index_only), {&conditions}});
   }
 
-  SqlStatus EvalBound(const std::optional<planner::RangeBound>& bound, std::optional<Datum>* value,
-                      bool* inclusive) {
-    if (!bound.has_value()) return {};
-    SQL_ASSIGN_OR_RETURN(Datum evaluated, state_->Eval(*bound->value));
-    *value = std::move(evaluated);
-    *inclusive = bound->inclusive;
-    return {};
+  SqlStatus Charge(size_t bytes) {
+    charged_ += bytes;
+    return state_->Charge(bytes);
   }
 
   ExecState* const state_;
   const planner::IndexScan& node_;
   RowReader reader_;
-  const catalog::IndexCodec& index_;
-  RangeWalker walker_;
+  std::vector<Part> parts_;
+  size_t current_ = 0;
+  std::unordered_set<Bytes> seen_;  // the keys of the rows so far, if there are several parts
   size_t charged_ = 0;
 };
 
@@ -196,8 +180,8 @@ SqlResult<std::vector<Bytes>> PointKeys(ExecState* state, const planner::PointGe
   const catalog::IndexCodec& index = state->codec(node.table).index(node.index);
   std::vector<Bytes> keys;
   auto add = [&](const std::vector<Datum>& values) {
-    for (const Datum& value : values) {
-      if (value.is_null()) return;
+    for (size_t i = 0; i < values.size(); ++i) {
+      if (values[i].is_null() || !FitsKeyColumn(index.columns()[i], values[i])) return;
     }
     keys.push_back(index.KeyOfValues(values));
   };

@@ -32,7 +32,8 @@ struct TableScan final : PlanNode, TableAccess {
 struct PointGet final : PlanNode, TableAccess {
   PointGet() : PlanNode(NodeKind::kPointGet) {}
   IndexId index;
-  // Each: one expression over parameters for each column of the index, of the column's type.
+  // Each: one expression over parameters for each column of the index, of the column's type or,
+  // for an integer, of any width.
   std::vector<std::vector<ExprPtr>> keys;
   // key column position, when >= 0, is an array whose elements are the values (id = ANY($1)); then
   // there is exactly one element in `keys`, holding the array expression there.
@@ -41,25 +42,33 @@ struct PointGet final : PlanNode, TableAccess {
 
 // A bound of the first index column behind the equality prefix.
 struct RangeBound {
-  ExprPtr value;  // over parameters, of the column's type; NULL: the range is empty
+  ExprPtr value;  // NULL: the range is empty
   bool inclusive = true;
 };
 
-// Rows in the index's order. `equal` fixes the first columns; `lower` and `upper` bound the next
-// one (in terms of the column's values, whatever its direction in the index). NULLs never satisfy a
-// bound.
-struct IndexScan final : PlanNode, TableAccess {
-  IndexScan() : PlanNode(NodeKind::kIndexScan) {}
+// Conditions on the keys of an index. `equal` fixes the first columns; the bounds, or else the
+// pattern, restrict the next one (in terms of its values, whatever its direction in the index).
+// NULLs never satisfy a bound. All expressions are over parameters, and have the column's type or,
+// for an integer, any width.
+struct IndexRange {
   IndexId index;
   std::vector<ExprPtr> equal;
+  std::vector<bool> is_null;  // parallel to `equal`: the condition is IS NULL
   // The column at this position of `equal`, which is null there, has one of the values in `any`,
-  // whatever their order and number: expressions over parameters, of the column's type, or a single
-  // one for an array of them. -1: there is none.
+  // whatever their order and number; or `any` has a single array of them. -1: there is none.
   int any_position = -1;
   std::vector<ExprPtr> any;
   bool any_is_array = false;
   std::optional<RangeBound> lower;
   std::optional<RangeBound> upper;
+  ExprPtr like_pattern;  // its literal prefix counts; the filter checks the rest
+};
+
+// The rows in its own range or in any of the alternatives, each once. They come in the index's
+// order if all ranges are of one index; otherwise the primary key's columns must be needed.
+struct IndexScan final : PlanNode, TableAccess, IndexRange {
+  IndexScan() : PlanNode(NodeKind::kIndexScan) {}
+  std::vector<IndexRange> alternatives;
   bool backward = false;
   // Only columns of the index and of the primary key are needed, of types whose values stand in a
   // key as they are: the rows need not be read.
@@ -69,6 +78,9 @@ struct IndexScan final : PlanNode, TableAccess {
 // A table of pg_catalog or information_schema.
 struct VirtualScan final : PlanNode, TableAccess {
   VirtualScan() : PlanNode(NodeKind::kVirtualScan) {}
+  // Only rows whose column at this position equals `key` (over parameters) can pass the filter.
+  int key_column = -1;
+  ExprPtr key;
 };
 
 }  // namespace borealis::planner

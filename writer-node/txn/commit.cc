@@ -119,6 +119,21 @@ Result<CommitResult> Txn::CommitWhole() {
   return Judge(verdict, builder);
 }
 
+void Txn::CountWrites() const {
+  ByteView index;
+  uint64_t* count = nullptr;
+  for (const auto& [key, access] : accesses_) {
+    if (access.op == wire::Op::kNone) continue;
+    if (count == nullptr || !key.starts_with(index)) {
+      const auto prefix = wire::ParseKeyPrefix(key);
+      if (!prefix || prefix->keyspace != wire::Keyspace::kUser) continue;
+      index = wire::IndexPrefixOf(key);
+      count = &manager_->write_counts_[{prefix->table, prefix->index}];
+    }
+    ++*count;
+  }
+}
+
 Result<CommitResult> Txn::Commit() {
   BOREALIS_CHECK(active_);
   // What a statement left must not speak for the commit: an unknown outcome that is reported as a
@@ -138,6 +153,7 @@ Result<CommitResult> Txn::Commit() {
   }
   const Result<CommitResult> result =
       bytes_ > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
+  if (result.ok()) CountWrites();
   End(result.ok() ? result->version : Version());
   // Who won is for the DETAIL only and may have to be read: nobody waits for our locks meanwhile.
   if (conflict_ && conflict_->winner) {

@@ -26,6 +26,7 @@
 #include <span>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "common/base/bytes.h"
@@ -124,6 +125,9 @@ struct CommitResult {
 
 // A position in the transaction's history; see Txn::SetSavepoint.
 using Savepoint = size_t;
+
+// The number of keys that were put or deleted, by index.
+using WriteCounts = std::map<std::pair<TableId, IndexId>, uint64_t>;
 
 class TxnManager;
 
@@ -330,6 +334,7 @@ class Txn {
   void CertifyReadsOfAlteredTables();
   // end of ddl_reads.cc
   void EndStatementReads();
+  void CountWrites() const;
   void ResolvePending(Version base);
   void End(Version committed);
 
@@ -424,6 +429,8 @@ class TxnManager : public storage_client::StreamObserver {
   bool ShouldAskAhead() { return to_skip_ == 0 || --to_skip_ == 0; }
   LockTable& locks() { return locks_; }
   size_t active() const { return active_.size(); }
+  // Returns what this writer has committed to user tables since the last call.
+  WriteCounts TakeWriteCounts() { return std::exchange(write_counts_, {}); }
 
   void OnApplied(const wire::StreamRequest&) override {}
   void OnAdvanced(Version up_to) override;
@@ -458,6 +465,7 @@ class TxnManager : public storage_client::StreamObserver {
   int asked_in_vain_ = 0;  // in a row, at most 6
   int to_skip_ = 0;        // statements that do not ask ahead
   std::unordered_map<Incarnation, std::string> writer_names_;
+  WriteCounts write_counts_;
 };
 
 // System tables that belong to this layer; the catalog's own start above (docs/formats/catalog.md).

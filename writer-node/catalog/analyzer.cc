@@ -1,0 +1,185 @@
+#include "writer-node/catalog/analyzer.h"
+
+#include <algorithm>
+
+#include "writer-node/catalog/encoding.h"
+#include "writer-node/catalog/row_keys.h"
+#include "writer-node/catalog/statistics.h"
+
+namespace borealis::catalog {
+namespace {
+
+constexpr size_t kSampleRowsMax = 10'000;
+constexpr size_t kSampleValuesMax = 300'000;  // over all columns
+constexpr size_t kCommonValuesMax = 20;
+constexpr size_t kHistogramParts = 32;
+constexpr uint32_t kPageRows = 1024;
+
+constexpr std::chrono::seconds kAutoInterval{20};
+constexpr std::chrono::milliseconds kAutoPause{2};  // between pages
+constexpr double kAutoRowsMin = 200;
+constexpr double kAutoShare = 0.1;
+
+// A uniform sample of a table's rows (Vitter's algorithm R), as the values' statistics keys.
+class RowSample {
+ public:
+  explicit RowSample(const TableDescriptor& table)
+      : table_(table),
+        decoder_(RowColumnsOf(table)),
+        capacity_(std::min(kSampleRowsMax, kSampleValuesMax / table.columns.size())),
+        row_(table.columns.size()),
+        values_(table.columns.size()) {}
+
+  Status Offer(ByteView stored) {
+    const uint64_t slot = rows_ < capacity_ ? rows_ : Scrambled(rows_) % (rows_ + 1);
+    ++rows_;
+    if (slot >= capacity_) return Status::Ok();
+    RETURN_IF_ERROR(decoder_.Decode(stored, row_.data()));
+    for (size_t i = 0; i < row_.size(); ++i) {
+      const ColumnDescriptor& column = table_.columns[i];
+      if (column.hidden || column.statistics_target == 0 || !sql::IsKeyType(column.type()))
+        continue;
+      if (slot == values_[i].size()) values_[i].emplace_back();
+      values_[i][slot] = row_[i].is_null() ? Bytes() : StatisticsKeyOf(column.type(), row_[i]);
+    }
+    return Status::Ok();
+  }
+
+  uint64_t rows() const { return rows_; }
+  // Returns the sampled values of a column; an empty one stands for null.
+  std::vector<Bytes> Take(size_t column) { return std::move(values_[column]); }
+
+ private:
+  // The finalizer of SplitMix64. The same rows always give the same statistics.
+  static uint64_t Scrambled(uint64_t n) {
+    n = (n ^ (n >> 30)) * 0xBF58476D1CE4E5B9ull;
+    n = (n ^ (n >> 27)) * 0x94D049BB133111EBull;
+    return n ^ (n >> 31);
+  }
+
+  const TableDescriptor& table_;
+  const sql::RowDecoder decoder_;
+  const size_t capacity_;
+  uint64_t rows_ = 0;
+  sql::Row row_;
+  std::vector<std::vector<Bytes>> values_;  // by column
+};
+
+struct ValueRun {
+  ByteView value;
+  size_t count = 0;
+};
+
+// The estimator Duj1 of Haas and Stokes, "Estimating the Number of Classes in a Finite Population".
+double EstimateDistinct(const std::vector<ValueRun>& runs, double sampled, double all) {
+  if (runs.empty()) return 0;
+  const auto singles = static_cast<double>(
+      std::count_if(runs.begin(), runs.end(), [](const ValueRun& run) { return run.count == 1; }));
+  const auto seen = static_cast<double>(runs.size());
+  const double estimate = sampled * seen / (sampled - singles + singles * sampled / all);
+  return std::max(seen, std::min(estimate, all));
+}
+
+// Requires a sorted sample that is not empty. The result borrows from it.
+ColumnStatistics Summarize(const std::vector<Bytes>& sample, double table_rows) {
+  std::vector<ValueRun> runs;
+  size_t present = 0;
+  for (const Bytes& value : sample) {
+    if (value.empty()) continue;
+    if (runs.empty() || runs.back().value != value) runs.push_back({value});
+    ++runs.back().count;
+    ++present;
+  }
+  const auto size = static_cast<double>(sample.size());
+  ColumnStatistics out;
+  out.null_fraction = 1 - static_cast<double>(present) / size;
+  out.distinct =
+      EstimateDistinct(runs, static_cast<double>(present), table_rows * (1 - out.null_fraction));
+  std::stable_sort(runs.begin(), runs.end(),
+                   [](const ValueRun& a, const ValueRun& b) { return a.count > b.count; });
+  // All values are listed if they are few; else those that stand out from the average.
+  size_t common = 0;
+  while (common < std::min(runs.size(), kCommonValuesMax) &&
+         (runs.size() <= kCommonValuesMax ||
+          (runs[common].count > 4 && runs[common].count * runs.size() > 2 * present))) {
+    out.common.emplace_back(runs[common].value, static_cast<double>(runs[common].count) / size);
+    ++common;
+  }
+  std::vector<ByteView> others;
+  for (size_t i = common; i < runs.size(); ++i) {
+    others.insert(others.end(), runs[i].count, runs[i].value);
+  }
+  std::sort(others.begin(), others.end());
+  const size_t parts = others.empty() ? 0 : std::min(kHistogramParts, others.size() - 1);
+  for (size_t i = 0; parts > 0 && i <= parts; ++i) {
+    out.histogram.push_back(others[i * (others.size() - 1) / parts]);
+  }
+  return out;
+}
+
+}  // namespace
+
+Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
+                    const std::function<Status()>& between_pages) {
+  RowSample sample(table);
+  txn::ScanSpec spec;
+  spec.start = wire::MakeKeyPrefix(wire::Keyspace::kUser, table.id, table.primary.id);
+  spec.end = wire::PrefixEnd(spec.start);
+  spec.rows_max = kPageRows;
+  for (bool more = true; more;) {
+    // No answer depends on these rows, so a serializable transaction need not record them.
+    ASSIGN_OR_RETURN(const txn::ScanPage page, txn->Scan(spec, txn::ReadRecord::kByCaller));
+    for (const txn::KeyValue& row : page.rows) RETURN_IF_ERROR(sample.Offer(row.value));
+    more = page.more;
+    spec.start = page.resume;
+    RETURN_IF_ERROR(between_pages());
+  }
+  Bytes encoded = EncodeTableStatistics(table, sample.rows());
+  for (size_t i = 0; i < table.columns.size(); ++i) {
+    std::vector<Bytes> values = sample.Take(i);
+    if (values.empty()) continue;
+    std::sort(values.begin(), values.end());
+    AppendColumnStatistics(table.columns[i], Summarize(values, static_cast<double>(sample.rows())),
+                           &encoded);
+    RETURN_IF_ERROR(between_pages());
+  }
+  // The READ keeps the statistics from outliving their table. Otherwise the last writer wins.
+  RETURN_IF_ERROR(txn->AddRead(TableKey(table.id)));
+  return txn->Put(StatisticsKey(table.id), encoded, wire::AccessKind::kWriteUnchecked);
+}
+
+void AutoAnalyzer::Run() {
+  while (env::FiberSleep(kAutoInterval).ok()) RunOnce();
+}
+
+void AutoAnalyzer::RunOnce() {
+  for (const auto& [index, count] : catalog_->manager()->TakeWriteCounts()) {
+    unanalyzed_[index] += count;
+  }
+  const SnapshotPtr latest = catalog_->Latest();
+  std::erase_if(unanalyzed_, [&](const auto& entry) {
+    const auto& [table_id, index_id] = entry.first;
+    for (const auto& [oid, database] : latest->databases()) {
+      const SnapshotPtr snapshot = latest->ForDatabase(oid);
+      const TablePtr table = snapshot->FindTable(table_id);
+      if (table == nullptr) continue;
+      if (table->primary.id != index_id || table->persistence == Persistence::kTemporary) break;
+      const double rows = TableStatistics(*snapshot, *table).rows().value_or(0);
+      return static_cast<double>(entry.second) >= kAutoRowsMin + kAutoShare * rows &&
+             Analyze(oid, table_id).ok();
+    }
+    return true;  // these were no rows of a table that still exists
+  });
+}
+
+Status AutoAnalyzer::Analyze(Oid database, TableId table_id) {
+  const std::unique_ptr<txn::Txn> txn = catalog_->manager()->Begin({});
+  txn->BeginStatement();
+  ASSIGN_OR_RETURN(const SnapshotPtr snapshot, catalog_->ForTxn(txn.get()));
+  const TablePtr table = snapshot->ForDatabase(database)->FindTable(table_id);
+  if (table == nullptr) return Status::Ok();
+  RETURN_IF_ERROR(AnalyzeTable(txn.get(), *table, [] { return env::FiberSleep(kAutoPause); }));
+  return txn->Commit().status();
+}
+
+}  // namespace borealis::catalog

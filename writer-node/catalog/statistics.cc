@@ -1,0 +1,103 @@
+#include "writer-node/catalog/statistics.h"
+
+#include "common/sql/collation.h"
+#include "common/sql/key.h"
+
+namespace borealis::catalog {
+namespace {
+
+constexpr uint8_t kStatisticsFormat = 1;
+constexpr double kFractionUnits = 1e9;
+constexpr size_t kValueBytesMax = 64;
+
+void PutSized(Bytes* out, ByteView bytes) {
+  PutVarint(out, bytes.size());
+  out->append(bytes);
+}
+
+ByteView TakeSized(ByteReader* in) {
+  return in->Take(in->Varint());
+}
+
+void PutFraction(Bytes* out, double fraction) {
+  PutVarint(out, static_cast<uint64_t>(fraction * kFractionUnits));
+}
+
+double TakeFraction(ByteReader* in) {
+  return std::min(1.0, static_cast<double>(in->Varint()) / kFractionUnits);
+}
+
+std::optional<ColumnStatistics> DecodeColumnStatistics(const ColumnDescriptor& column,
+                                                       ByteView bytes) {
+  ByteReader in(bytes);
+  if (in.Varint() != column.type_oid || in.Varint() != column.collation) return std::nullopt;
+  ColumnStatistics out;
+  out.null_fraction = TakeFraction(&in);
+  out.distinct = static_cast<double>(in.Varint());
+  for (uint64_t n = in.Varint(); n > 0 && in.ok(); --n) {
+    const ByteView value = TakeSized(&in);
+    out.common.emplace_back(value, TakeFraction(&in));
+  }
+  for (uint64_t n = in.Varint(); n > 0 && in.ok(); --n) out.histogram.push_back(TakeSized(&in));
+  if (!in.ok()) return std::nullopt;
+  return out;
+}
+
+}  // namespace
+
+Bytes StatisticsKeyOf(const sql::Type& type, const sql::Datum& value) {
+  Bytes key;
+  sql::EncodeKeyColumn({type}, value, &key);
+  if (key.size() <= kValueBytesMax) return key;
+  Bytes cut = key.substr(0, kValueBytesMax);
+  PutU32BE(&cut, static_cast<uint32_t>(sql::HashDatum(type, value)));
+  return cut;
+}
+
+Bytes EncodeTableStatistics(const TableDescriptor& table, uint64_t rows) {
+  Bytes out;
+  PutU8(&out, kStatisticsFormat);
+  PutVarint(&out, table.primary.id.value());
+  PutVarint(&out, rows);
+  return out;
+}
+
+void AppendColumnStatistics(const ColumnDescriptor& column, const ColumnStatistics& statistics,
+                            Bytes* out) {
+  Bytes body;
+  PutVarint(&body, column.type_oid);
+  PutVarint(&body, column.collation);
+  PutFraction(&body, statistics.null_fraction);
+  PutVarint(&body, static_cast<uint64_t>(statistics.distinct));
+  PutVarint(&body, statistics.common.size());
+  for (const auto& [value, fraction] : statistics.common) {
+    PutSized(&body, value);
+    PutFraction(&body, fraction);
+  }
+  PutVarint(&body, statistics.histogram.size());
+  for (const ByteView bound : statistics.histogram) PutSized(&body, bound);
+  PutVarint(out, column.id.value());
+  PutSized(out, body);
+}
+
+TableStatistics::TableStatistics(const CatalogSnapshot& catalog, const TableDescriptor& table)
+    : bytes_(table.is_virtual ? nullptr : catalog.FindStatistics(table.id)) {
+  if (bytes_ == nullptr) return;
+  ByteReader in(*bytes_);
+  if (in.U8() != kStatisticsFormat || in.Varint() != table.primary.id.value()) return;
+  const uint64_t rows = in.Varint();
+  if (!in.ok()) return;
+  rows_ = static_cast<double>(rows);
+  columns_ = in.Take(in.left());
+}
+
+std::optional<ColumnStatistics> TableStatistics::Column(const ColumnDescriptor& column) const {
+  for (ByteReader in(columns_); in.ok() && in.left() > 0;) {
+    const uint64_t id = in.Varint();
+    const ByteView body = TakeSized(&in);
+    if (id == column.id.value()) return DecodeColumnStatistics(column, body);
+  }
+  return std::nullopt;
+}
+
+}  // namespace borealis::catalog

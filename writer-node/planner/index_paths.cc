@@ -1,0 +1,292 @@
+#include "writer-node/planner/index_paths.h"
+
+#include <algorithm>
+
+#include "writer-node/binder/bind_rules.h"
+#include "writer-node/binder/implication.h"
+#include "writer-node/planner/selectivity.h"
+
+namespace borealis::planner {
+namespace {
+
+using sql::ExprKind;
+using Conditions = std::vector<const sql::Expr*>;
+
+constexpr size_t kAlternativesMax = 1000;
+constexpr int kOrsTriedMax = 4;
+// A row behind an entry of a secondary index costs this much more than one of the primary index.
+constexpr double kSecondaryRowCost = 2;
+
+// Returns conjunctions of which one holds whenever the condition does. A row comparison arrives
+// here as nested ORs, and becomes adjacent ranges.
+std::vector<Conditions> SplitAlternatives(const sql::Expr& condition) {
+  if (condition.kind != ExprKind::kOr && condition.kind != ExprKind::kAnd) return {{&condition}};
+  std::vector<Conditions> out(condition.kind == ExprKind::kAnd ? 1 : 0);
+  for (const ExprPtr& arg : condition.args) {
+    std::vector<Conditions> parts = SplitAlternatives(*arg);
+    if (condition.kind == ExprKind::kOr) {
+      std::move(parts.begin(), parts.end(), std::back_inserter(out));
+      if (out.size() > kAlternativesMax) return {{&condition}};
+    } else if (out.size() == 1) {
+      for (Conditions& part : parts) part.insert(part.end(), out[0].begin(), out[0].end());
+      out = std::move(parts);
+    } else {
+      for (Conditions& each : out) each.push_back(arg.get());
+    }
+  }
+  return out;
+}
+
+// The conditions on one column of an index.
+class KeyColumnConditions {
+ public:
+  KeyColumnConditions(const sql::Expr& key, sql::Type type, const std::vector<KeyCondition>& all)
+      : type_(std::move(type)) {
+    for (const KeyCondition& condition : all) {
+      if (sql::Equal(*condition.key, WithoutRelabel(key)) && ComparesAsKey(condition, type_)) {
+        conditions_.push_back(&condition);
+      }
+    }
+  }
+
+  // Returns the first usable condition with that operator, and its values.
+  const KeyCondition* Find(KeyOperator op, std::vector<ExprPtr>* values) const {
+    for (const KeyCondition* condition : conditions_) {
+      if (condition->op != op) continue;
+      values->clear();
+      for (size_t i = 0; i < condition->values.size(); ++i) {
+        values->push_back(ValueForKey(*condition, i, type_));
+      }
+      if (std::find(values->begin(), values->end(), nullptr) == values->end()) return condition;
+    }
+    return nullptr;
+  }
+
+  // Fixes the column by a value, by IS NULL, or as the one column with a list of values.
+  bool AddEquality(IndexMatch* match) const {
+    IndexRange& range = match->range;
+    std::vector<ExprPtr> values;
+    const KeyCondition* found = Find(KeyOperator::kEqual, &values);
+    if (found == nullptr) found = Find(KeyOperator::kIsNull, &values);
+    if (found == nullptr && range.any_position < 0) {
+      found = Find(KeyOperator::kInList, &values);
+      if (found == nullptr) found = Find(KeyOperator::kInArray, &values);
+    }
+    if (found == nullptr) return false;
+    range.is_null.push_back(found->op == KeyOperator::kIsNull);
+    if (found->op == KeyOperator::kEqual || found->op == KeyOperator::kIsNull) {
+      range.equal.push_back(values.empty() ? sql::MakeNull(type_) : std::move(values[0]));
+    } else {
+      range.any_position = static_cast<int>(range.equal.size());
+      range.any = std::move(values);
+      range.any_is_array = found->op == KeyOperator::kInArray;
+      range.equal.push_back(nullptr);
+    }
+    match->fixed.push_back(found->condition);
+    match->exact.push_back(found->condition);
+    return true;
+  }
+
+  // Bounds the column. Returns the LIKE condition if that is what bounds it.
+  const sql::Expr* AddBounds(IndexMatch* match) const {
+    std::vector<ExprPtr> values;
+    for (const KeyOperator op : {KeyOperator::kAbove, KeyOperator::kBelow}) {
+      const KeyCondition* found = Find(op, &values);
+      if (found == nullptr) continue;
+      (op == KeyOperator::kAbove ? match->range.lower : match->range.upper) =
+          RangeBound{std::move(values[0]), found->inclusive};
+      match->exact.push_back(found->condition);
+    }
+    if (match->range.lower || match->range.upper) return nullptr;
+    const KeyCondition* like = Find(KeyOperator::kLike, &values);
+    if (like == nullptr || sql::HasSubplans(*values[0]) || StartsWithWildcard(*values[0])) {
+      return nullptr;
+    }
+    match->range.like_pattern = std::move(values[0]);
+    return like->condition;
+  }
+
+ private:
+  // Also looks into '%' || $1, which is how programs search for a substring.
+  static bool StartsWithWildcard(const sql::Expr& pattern) {
+    if (pattern.kind == ExprKind::kCall) {
+      return !pattern.args.empty() && StartsWithWildcard(*pattern.args[0]);
+    }
+    return pattern.kind == ExprKind::kConst && pattern.value.kind() == sql::DatumKind::kString &&
+           pattern.value.string_value().find_first_of("%_") == 0;
+  }
+
+  const sql::Type type_;
+  std::vector<const KeyCondition*> conditions_;
+};
+
+bool AllImply(const Conditions& conditions, const sql::Expr& conclusion) {
+  std::vector<ExprPtr> copies;
+  copies.reserve(conditions.size());
+  for (const sql::Expr* condition : conditions) copies.push_back(sql::Clone(*condition));
+  ExprPtr premise = sql::MakeAnd(std::move(copies));
+  sql::FoldConstants(&premise);
+  return binder::Implies(*premise, conclusion);
+}
+
+}  // namespace
+
+std::optional<IndexPathFinder::BoundIndex> IndexPathFinder::BindIndex(
+    const catalog::IndexDescriptor& index) const {
+  if (index.state != catalog::IndexState::kPublic || !catalog::HasEntries(index)) {
+    return std::nullopt;
+  }
+  const catalog::TableDescriptor& table = *from_.table;
+  catalog::IndexExpressions expressions;
+  if (!index.predicate_sql.empty() ||
+      std::any_of(index.columns.begin(), index.columns.end(),
+                  [](const catalog::IndexColumn& part) { return !part.expression_sql.empty(); })) {
+    binder::BindOptions options;
+    options.catalog = planner_.statement_->catalog;
+    auto bound = binder::BindIndexExpressions(table, index, options);
+    if (!bound.ok()) throw PlanFailure{bound.status()};
+    expressions = std::move(*bound);
+  }
+  BoundIndex out{&index, std::move(expressions.keys), std::move(expressions.predicate)};
+  out.keys.resize(index.columns.size());
+  const auto renumber = [this](ExprPtr* e) {
+    if ((*e)->kind != ExprKind::kColumn) return;
+    (*e)->slot = static_cast<uint32_t>(from_.columns[(*e)->slot].id);
+  };
+  for (size_t i = 0; i < out.keys.size(); ++i) {
+    if (out.keys[i] == nullptr) {
+      const auto position = static_cast<uint32_t>(table.ColumnPosition(index.columns[i].column));
+      out.keys[i] = sql::MakeColumn(position, from_.columns[position].type);
+    }
+    sql::Rewrite(&out.keys[i], renumber);
+  }
+  if (out.predicate != nullptr) sql::Rewrite(&out.predicate, renumber);
+  return out;
+}
+
+void IndexPathFinder::AddConditions(const Conditions& conditions, bool subselects,
+                                    Conjunction* out) const {
+  for (const sql::Expr* condition : conditions) {
+    if (!subselects && sql::HasSubplans(*condition)) continue;
+    out->all.push_back(condition);
+    auto keyed = AsKeyCondition(planner_, from_, *condition);
+    if (!keyed) continue;
+    // The index's expressions have their constants folded.
+    if (keyed->key->kind != ExprKind::kColumn) {
+      sql::FoldConstants(&folded_keys_.emplace_back(sql::Clone(*keyed->key)));
+      keyed->key = folded_keys_.back().get();
+    }
+    out->keyed.push_back(std::move(*keyed));
+  }
+}
+
+std::optional<IndexMatch> IndexPathFinder::Match(const BoundIndex& index,
+                                                 const Conjunction& conditions) const {
+  if (index.predicate != nullptr && !AllImply(conditions.all, *index.predicate)) {
+    return std::nullopt;
+  }
+  const catalog::IndexDescriptor& descriptor = *index.descriptor;
+  IndexMatch match;
+  match.index = &descriptor;
+  match.range.index = descriptor.id;
+  const sql::Expr* like = nullptr;
+  for (size_t i = 0; i < index.keys.size(); ++i) {
+    const KeyColumnConditions column(*index.keys[i], from_.table->KeyType(descriptor.columns[i]),
+                                     conditions.keyed);
+    if (column.AddEquality(&match)) continue;
+    like = column.AddBounds(&match);
+    break;
+  }
+  const std::vector<bool>& is_null = match.range.is_null;
+  match.point = descriptor.unique && !descriptor.deferrable &&
+                match.fixed.size() == index.keys.size() &&
+                std::find(is_null.begin(), is_null.end(), true) == is_null.end();
+  Conditions used = match.exact;
+  if (like != nullptr) used.push_back(like);
+  Estimate(index, std::move(used), &match);
+  return match;
+}
+
+void IndexPathFinder::Estimate(const BoundIndex& index, Conditions used, IndexMatch* match) const {
+  if (index.predicate != nullptr) used.push_back(index.predicate.get());
+  match->restricts = !used.empty();
+  const double row_cost = index.descriptor->id == from_.table->primary.id ? 1 : kSecondaryRowCost;
+  if (match->point && match->range.any_position < 0) {
+    // Cheaper than anything else, as it needs no range to be certified.
+    match->rows = 1;
+    match->cost = row_cost / 4;
+    return;
+  }
+  match->rows = std::max(1.0, rows_ * Selectivity(planner_, from_, used));
+  if (match->point && !match->range.any_is_array) {
+    match->rows = std::min(match->rows, static_cast<double>(match->range.any.size()));
+  }
+  match->cost = match->rows * row_cost * (match->point ? 0.5 : 1);
+}
+
+// One path for each index that serves all alternatives, which keeps its order, and one with the
+// best index for each alternative.
+void IndexPathFinder::AddOrPaths(const sql::Expr& any_of, const Conjunction& others,
+                                 std::vector<IndexPath>* paths) const {
+  const std::vector<Conditions> alternatives = SplitAlternatives(any_of);
+  if (alternatives.size() < 2) return;
+  std::vector<IndexPath> by_index(indexes_.size());
+  IndexPath mixed;
+  for (const Conditions& alternative : alternatives) {
+    Conjunction conditions = others;
+    AddConditions(alternative, false, &conditions);
+    const BoundIndex* best = nullptr;
+    double best_cost = 0;
+    for (size_t i = 0; i < indexes_.size(); ++i) {
+      std::optional<IndexMatch> match = Match(indexes_[i], conditions);
+      if (!match || !match->restricts) continue;
+      if (best == nullptr || match->cost < best_cost) {
+        best = &indexes_[i];
+        best_cost = match->cost;
+      }
+      by_index[i].push_back(std::move(*match));
+    }
+    if (best == nullptr) return;
+    mixed.push_back(*Match(*best, conditions));
+  }
+  for (IndexPath& path : by_index) {
+    if (path.size() == alternatives.size()) paths->push_back(std::move(path));
+  }
+  paths->push_back(std::move(mixed));
+}
+
+std::vector<IndexPath> IndexPathFinder::FindAll(const Conditions& conditions) {
+  indexes_.clear();
+  indexes_.push_back(*BindIndex(from_.table->primary));
+  for (const catalog::IndexDescriptor& index : from_.table->secondary) {
+    if (conditions.empty() && !index.predicate_sql.empty()) continue;
+    if (auto bound = BindIndex(index)) indexes_.push_back(std::move(*bound));
+  }
+  Conjunction all;
+  AddConditions(conditions, true, &all);
+  std::vector<IndexPath> paths;
+  // The whole table, for the case that a range of the primary index is of no use.
+  paths.emplace_back().push_back(*Match(indexes_[0], {}));
+  for (const BoundIndex& index : indexes_) {
+    if (auto match = Match(index, all)) paths.emplace_back().push_back(std::move(*match));
+  }
+  int tried = 0;
+  for (const sql::Expr* condition : conditions) {
+    if (condition->kind != ExprKind::kOr || ++tried > kOrsTriedMax) continue;
+    Conjunction others;
+    AddConditions(conditions, false, &others);
+    AddOrPaths(*condition, others, &paths);
+  }
+  return paths;
+}
+
+IndexMatch IndexPathFinder::MatchEqualities(const catalog::IndexDescriptor& index,
+                                            const Conditions& conditions) {
+  Conjunction equalities;
+  AddConditions(conditions, false, &equalities);
+  std::erase_if(equalities.keyed,
+                [](const KeyCondition& each) { return each.op != KeyOperator::kEqual; });
+  return *Match(*BindIndex(index), equalities);
+}
+
+}  // namespace borealis::planner
