@@ -2,10 +2,12 @@
 # Knows nothing of writers: storage nodes evaluate pushed-down filters with it.
 borealis_module(sql
   DEPS base
-  PRIVATE_EXTERNAL re2 openssl cctz icu
+  PRIVATE_EXTERNAL openssl cctz icu
   NO_UNITY functions_system.cc
   TEST_DEPS testing)
 borealis_fuzzer(sql_codec_fuzz SOURCES codec_fuzz.cc DEPS sql)
+borealis_fuzzer(sql_text_fuzz SOURCES text_fuzz.cc DEPS sql)
+borealis_fuzzer(sql_json_fuzz SOURCES json/json_fuzz.cc DEPS sql)
 
 # The table of the entry points that register types and functions (registry.h).
 file(GLOB_RECURSE family_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)

@@ -11,10 +11,6 @@ using namespace oid;
 constexpr CastContext kI = CastContext::kImplicit, kA = CastContext::kAssignment,
                       kE = CastContext::kExplicit;
 
-int64_t FloorDivide(int64_t a, int64_t b) {
-  return a / b - ((a % b != 0 && (a < 0) != (b < 0)) ? 1 : 0);
-}
-
 SqlStatus OutOfRange(TypeOid type) {
   return SqlStatus("22003", FormatType(type) + " out of range");
 }
@@ -131,22 +127,6 @@ SqlStatus VectorToArray(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   *out = Datum::Array(vector.element, vector.elements, {ArrayDimension{length, 0}});
   return {};
 }
-SqlStatus DateAsTimestamp(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  SQL_ASSIGN_OR_RETURN(int64_t t, DateToTimestamp(a[0].int_value()));
-  *out = Datum::Int(t);
-  return {};
-}
-SqlStatus TimestampToDate(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  const int64_t t = a[0].int_value();
-  *out =
-      Datum::Int(IsInfinite(t) ? (t > 0 ? INT32_MAX : INT32_MIN) : FloorDivide(t, kMicrosPerDay));
-  return {};
-}
-SqlStatus TimestampToTime(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  const int64_t t = a[0].int_value();
-  if (!IsInfinite(t)) *out = Datum::Int(t - FloorDivide(t, kMicrosPerDay) * kMicrosPerDay);
-  return {};
-}
 SqlStatus TextToRegclass(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   SQL_ASSIGN_OR_RETURN(*out, TextInput({kRegclass, -1}, a[0].string_value(), IoOf(call.context)));
   return {};
@@ -213,14 +193,6 @@ constexpr Planned kPlanned[] = {
     {kVarchar, kChar, kA, TruncateName},
     {kBpchar, kChar, kA, TruncateName},
     {kPgNodeTree, kText, kI, nullptr},
-    {kDate, kTimestamp, kI, DateAsTimestamp},
-    {kDate, kTimestamptz, kI, DateAsTimestamp},
-    {kTimestamp, kTimestamptz, kI, nullptr},
-    {kTimestamptz, kTimestamp, kA, nullptr},
-    {kTimestamp, kDate, kA, TimestampToDate},
-    {kTimestamptz, kDate, kA, TimestampToDate},
-    {kTimestamp, kTime, kA, TimestampToTime},
-    {kTimestamptz, kTime, kA, TimestampToTime},
     {kXid8, kXid, kE, IntToInt},
     {kOidVector, kOidArray, kI, VectorToArray},
     {kInt2Vector, kInt2Array, kI, VectorToArray},

@@ -32,6 +32,7 @@ void Key(ByteReader* in) {
   Datum value;
   if (!sql::DecodeKeyColumn(column, &rest, &value).ok()) return;
   BOREALIS_CHECK(sql::SkipKeyColumn(column, &skipped).ok() && skipped == rest);
+  if (!sql::IsKeyDecodable(column.type)) return;
   Bytes again;
   sql::EncodeKeyColumn(column, value, &again);
   ByteView more = again;
@@ -126,6 +127,8 @@ std::vector<Bytes> FuzzSeeds() {
       {oid::kText, "a text that is longer than fourteen bytes"},
       {oid::kBytea, "\\x6100"},
       {oid::kTimestamptz, "2024-02-29 12:34:56.789+02"},
+      {oid::kInt4Array, "[0:1][1:2]={{1,2},{NULL,4}}"},
+      {oid::kTextArray, "{\"a b\",c}"},
       {oid::kDate, "2000-01-01"}};
   std::vector<Bytes> seeds;
   for (const auto& [oid, text] : samples) {

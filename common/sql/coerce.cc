@@ -42,10 +42,9 @@ SqlResult<ExprPtr> CoerceLiteral(ExprPtr expr, const Type& target) {
       SQL_ASSIGN_OR_RETURN(value, hooks->read_literal(type, text));
     }
     if (!value && IsStableLiteral(type, text)) {
-      // A syntax error in a date or time is one in every session, so it is reported now.
+      // A malformed array or record is malformed in every session, so it is reported now.
       SqlResult<Datum> trial = TextInput(type, text);
-      if (trial.sqlstate() == "22007" || trial.sqlstate() == "22P02")
-        return std::move(trial.status());
+      if (trial.sqlstate() == "22P02") return std::move(trial.status());
       expr->type = {oid::kText, -1};
       return MakeUnary(ExprKind::kIoCast, std::move(expr), type);
     }

@@ -5,6 +5,7 @@
 
 #include "common/base/checksum.h"
 #include "common/sql/io.h"
+#include "common/sql/numbers/small_numeric.h"
 #include "common/sql/numeric.h"
 #include "common/sql/types/core_types.h"
 
@@ -181,8 +182,7 @@ int CompareDatums(const Datum& a, const Datum& b) {
       return c < 0 ? -1 : (c > 0 ? 1 : 0);
     }
     case DatumKind::kNumeric:
-      if (a.encoded_numeric() == b.encoded_numeric()) return 0;
-      return Numeric::Compare(a.numeric_value(), b.numeric_value());
+      return CompareNumericDatums(a, b);
     case DatumKind::kInterval: {
       const __int128 x = LengthOf(a), y = LengthOf(b);
       return x < y ? -1 : (x > y ? 1 : 0);

@@ -78,10 +78,13 @@ SqlStatus RunBody(const Expr& e, EvalContext& context, const Datum* args, size_t
 SqlStatus RunVariadic(const Expr& e, EvalContext& context, const Datum* args, Datum* out) {
   const size_t fixed = e.args.size() - 1;
   *out = Datum();
-  if (args[fixed].is_null()) return {};
   std::vector<Datum> values(args, args + fixed);
-  const std::vector<Datum>& more = args[fixed].array_value().elements;
-  values.insert(values.end(), more.begin(), more.end());
+  if (!args[fixed].is_null()) {
+    const std::vector<Datum>& more = args[fixed].array_value().elements;
+    values.insert(values.end(), more.begin(), more.end());
+  } else if (e.function->name != "format") {  // which alone takes a null array as an empty one
+    return {};
+  }
   std::vector<ExprPtr> types;
   for (size_t i = 0; i < values.size(); ++i) {
     if (e.function->strict && values[i].is_null()) return {};

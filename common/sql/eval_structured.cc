@@ -77,6 +77,31 @@ SqlResult<Datum> AssignPart(const Expr& e, const Operands& operands, Datum part)
   return SetArraySlice(array.array_value(), BoundsOf(operands), part.array_value());
 }
 
+// Takes an estimate of a value's text from *budget, and returns false when that is spent. Each
+// level of nesting can double the quotes, so this also bounds the depth that a recursive query can
+// build.
+bool FitsAsText(const Datum& value, int depth, int64_t* budget) {
+  constexpr int kFreeLevels = 3;
+  const size_t bytes = value.kind() == DatumKind::kString ? value.string_value().size() : 0;
+  *budget -= static_cast<int64_t>(bytes + sizeof(Datum)) << std::max(0, depth - kFreeLevels);
+  if (*budget < 0) return false;
+  if (value.kind() < DatumKind::kArray) return true;
+  const std::vector<Datum>& parts = value.kind() == DatumKind::kArray ? value.array_value().elements
+                                                                      : value.record_value().fields;
+  return std::all_of(parts.begin(), parts.end(),
+                     [&](const Datum& part) { return FitsAsText(part, depth + 1, budget); });
+}
+
+SqlResult<Datum> MakeRowValue(const Expr& e, Operands fields) {
+  const bool nests = std::any_of(fields.begin(), fields.end(), [](const Datum& field) {
+    return field.kind() >= DatumKind::kArray;
+  });
+  Datum record = Datum::Record(e.type.definition, std::move(fields));
+  int64_t budget = int64_t{1} << 30;
+  if (!nests || FitsAsText(record, 0, &budget)) return record;
+  return SqlStatus("54000", "row is too big or nested too deeply");
+}
+
 SqlResult<Datum> Combine(const Expr& e, EvalContext& context, const Datum* row, Operands operands) {
   Datum last;
   switch (e.kind) {
@@ -84,7 +109,7 @@ SqlResult<Datum> Combine(const Expr& e, EvalContext& context, const Datum* row, 
       if (e.all) return StackArrays(ElementType(e.type).oid, operands);
       return Datum::Array(ElementType(e.type).oid, std::move(operands));
     case ExprKind::kRowValue:
-      return Datum::Record(e.type.definition, std::move(operands));
+      return MakeRowValue(e, std::move(operands));
     case ExprKind::kDomainCheck:
       SQL_RETURN_IF_ERROR(CheckDomain(e.type, operands[0], IoOf(context)));
       return std::move(operands[0]);

@@ -10,6 +10,7 @@
 // too was compared with it.
 #include <gtest/gtest.h>
 
+#include "common/sql/catalog_lookup.h"
 #include "common/sql/coerce.h"
 #include "common/sql/io.h"
 #include "common/sql/session_context.h"
@@ -18,19 +19,44 @@
 namespace borealis::sql {
 namespace {
 
+// Knows the one table "t".
+class TestCatalog : public CatalogLookup {
+ public:
+  std::optional<ObjectName> NameOf(ObjectClass kind, uint32_t oid) override {
+    if (kind == ObjectClass::kRelation && oid == kTable) return ObjectName{"public", "t", true};
+    return std::nullopt;
+  }
+  std::optional<uint32_t> Find(ObjectClass kind, const std::vector<std::string>& name) override {
+    if (kind == ObjectClass::kRelation && name.back() == "t") return kTable;
+    return std::nullopt;
+  }
+  SqlResult<std::optional<std::string>> Definition(DefinitionKind, uint32_t, int, bool) override {
+    return std::optional<std::string>();
+  }
+  SqlResult<std::optional<std::string>> Expression(std::string_view, uint32_t, bool) override {
+    return std::optional<std::string>();
+  }
+  std::optional<bool> HasPrivilege(uint32_t, ObjectClass, uint32_t, int, char, bool) override {
+    return std::nullopt;
+  }
+  SqlResult<std::vector<TextRow>> Select(std::string_view, std::string_view, uint32_t,
+                                         const std::vector<std::string_view>&) override {
+    return std::vector<TextRow>();
+  }
+
+ private:
+  static constexpr uint32_t kTable = 16384;
+};
+
 class TestSession : public SessionContext {
  public:
   int64_t TransactionTimestamp() override { return FromCivil({2024, 2, 29, 12, 34, 56, 789000}); }
   uint64_t RandomBits() override { return 1ull << 63; }
   std::string WriterName() override { return "shop-w-1"; }
-  std::optional<uint32_t> FindRelation(const std::vector<std::string>& name) override {
-    if (name.back() == "t") return 16384;
-    return std::nullopt;
-  }
-  std::optional<RelationName> FindRelationName(uint32_t oid) override {
-    if (oid == 16384) return RelationName{"public", "t", true};
-    return std::nullopt;
-  }
+  CatalogLookup* Catalog() override { return &catalog_; }
+
+ private:
+  TestCatalog catalog_;
 };
 
 std::vector<std::string> SplitLine(const std::string& line) {
@@ -260,6 +286,25 @@ TEST(Eval, LongListsAreNotReadToTheEnd) {
   EXPECT_EQ(found, kItems);
 }
 
+TEST(Eval, AnArrayParameterIsNotReadToTheEndForEachRow) {
+  constexpr int kItems = 100000;
+  std::vector<Datum> items;
+  for (int i = 0; i < kItems; ++i) items.push_back(Datum::Int(2 * i));
+  const std::vector<Datum> params{Datum::Array(oid::kInt4, std::move(items))};
+  // The array is converted to numeric[], which must happen once too.
+  auto e = BuildAnyAll("=", MakeColumn(0, {oid::kNumeric, -1}), MakeParam(0, {oid::kInt4Array, -1}),
+                       false);
+  ASSERT_TRUE(e.ok());
+  EvalContext context;
+  context.params = &params;
+  int found = 0;
+  for (int i = 0; i < 20000; ++i) {
+    const Row row{*TextInput({oid::kNumeric, -1}, std::to_string(i))};
+    found += Eval(**e, context, row)->is_true() ? 1 : 0;
+  }
+  EXPECT_EQ(found, 10000);
+}
+
 TEST(Eval, ErrorInABranchNotTakenIsNotRaised) {
   // CASE WHEN false THEN 1/0 ELSE 7 END: neither folding nor evaluation may divide.
   auto division = BuildOperator("/", MakeConst({oid::kInt4, -1}, Datum::Int(1)),
@@ -287,7 +332,9 @@ TEST(Eval, ParameterTakesTheTypeThatIsWanted) {
     types[param] = type;
     return SqlStatus();
   });
-  auto e = BuildOperator("=", MakeColumn(0, {oid::kInt8, -1}), MakeParam(0, {oid::kUnknown, -1}));
+  ExprPtr param = MakeParam(0, {oid::kUnknown, -1});
+  param->hooks = typer.hooks();
+  auto e = BuildOperator("=", MakeColumn(0, {oid::kInt8, -1}), std::move(param));
   ASSERT_TRUE(e.ok());
   EXPECT_EQ(types[0], oid::kInt8);
   EvalContext context;

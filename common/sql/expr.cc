@@ -251,8 +251,18 @@ std::string List(const Expr& e, const Namer& namer, size_t from, std::string_vie
   return out;
 }
 
+// Returns a type's name as a cast needs it: a bare "bit" or "character" would mean a length of 1.
+std::string CastTypeText(const Type& type) {
+  if (type.typmod >= 0) return FormatType(type);
+  if (type.oid == oid::kBit || type.oid == oid::kBitArray) {
+    return type.oid == oid::kBit ? "\"bit\"" : "\"bit\"[]";
+  }
+  if (type.oid == oid::kBpchar) return "bpchar";
+  return type.oid == oid::kBpcharArray ? "bpchar[]" : FormatType(type);
+}
+
 std::string ConstText(const Expr& e) {
-  if (e.value.is_null()) return "NULL::" + FormatType(e.type);
+  if (e.value.is_null()) return "NULL::" + CastTypeText(e.type);
   const std::string text = ToText(e.type, e.value);
   switch (e.type.oid) {
     case oid::kBool:
@@ -262,13 +272,13 @@ std::string ConstText(const Expr& e) {
     case oid::kNumeric:
       return text[0] == '-' || text[0] == 'N' ? "'" + text + "'::numeric" : text;
     default:
-      return QuoteLiteral(text) + "::" + FormatType(e.type);
+      return QuoteLiteral(text) + "::" + CastTypeText(e.type);
   }
 }
 
 std::string CallText(const Expr& e, const Namer& namer) {
   const Function& f = *e.function;
-  if (e.is_cast) return "(" + ToString(*e.args[0], namer) + ")::" + FormatType(e.type);
+  if (e.is_cast) return "(" + ToString(*e.args[0], namer) + ")::" + CastTypeText(e.type);
   if (!f.op.empty() && e.args.size() == 2) {
     return "(" + ToString(*e.args[0], namer) + " " + std::string(f.op) + " " +
            ToString(*e.args[1], namer) + ")";
@@ -359,7 +369,7 @@ std::string ToString(const Expr& e, const Namer& namer) {
     case ExprKind::kIoCast:
     case ExprKind::kArrayCast:
     case ExprKind::kDomainCheck:
-      return "(" + arg(0) + ")::" + FormatType(e.type);
+      return "(" + arg(0) + ")::" + CastTypeText(e.type);
     case ExprKind::kCaseValue:
       return "CASE_VALUE";
     case ExprKind::kSubplan:

@@ -107,19 +107,11 @@ void RegisterCoreComparisons(RegistryBuilder* b) {
     TypeOid left, right;
     const char* prefix;
   };
-  static constexpr Mixed kMixed[] = {{kInt2, kInt4, "int24"},
-                                     {kInt4, kInt2, "int42"},
-                                     {kInt2, kInt8, "int28"},
-                                     {kInt8, kInt2, "int82"},
-                                     {kInt4, kInt8, "int48"},
-                                     {kInt8, kInt4, "int84"},
-                                     {kFloat4, kFloat8, "float48"},
-                                     {kFloat8, kFloat4, "float84"},
-                                     {kXid, kInt4, "xidint4"},
-                                     {kName, kText, "nametext"},
-                                     {kText, kName, "textname"},
-                                     {kTimestamp, kTimestamptz, "timestamp_timestamptz_"},
-                                     {kTimestamptz, kTimestamp, "timestamptz_timestamp_"}};
+  static constexpr Mixed kMixed[] = {
+      {kInt2, kInt4, "int24"},       {kInt4, kInt2, "int42"},       {kInt2, kInt8, "int28"},
+      {kInt8, kInt2, "int82"},       {kInt4, kInt8, "int48"},       {kInt8, kInt4, "int84"},
+      {kFloat4, kFloat8, "float48"}, {kFloat8, kFloat4, "float84"}, {kXid, kInt4, "xidint4"},
+      {kName, kText, "nametext"},    {kText, kName, "textname"}};
   for (const Mixed& each : kMixed)
     AddComparisonOperators(b, each.left, each.right, each.prefix, each.left != kXid);
 }

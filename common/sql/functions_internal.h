@@ -49,14 +49,6 @@ std::string TakeFormatText(std::string_view* format);
 // "st", "nd", "rd" or "th".
 std::string_view OrdinalSuffix(int64_t number);
 
-// Monday is 1. A date counts from 2000-01-01.
-int64_t IsoDay(int64_t date);
-struct IsoWeek {
-  int64_t year = 0, week = 0;  // the year is astronomical
-  int64_t day_of_year = 0;     // from the first day of the first week
-};
-IsoWeek IsoWeekOf(int64_t date);
-
 inline SqlStatus NoSession(const CallInfo& call) {
   return FeatureNotSupported("function " + std::string(call.function.name) + " here");
 }

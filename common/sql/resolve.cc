@@ -268,6 +268,11 @@ const Function* ExactOperator(std::span<const Function* const> overloads, ArgTyp
   TypeOid first = BaseType(args.front()).oid, last = BaseType(args.back()).oid;
   if (first == oid::kUnknown) first = last;
   if (last == oid::kUnknown) last = first;
+  // The general rules would choose text for these, and they are too frequent to go through them.
+  const auto is_text = [](TypeOid type) {
+    return type == oid::kText || type == oid::kVarchar || type == oid::kUnknown;
+  };
+  if (args.size() == 2 && is_text(first) && is_text(last)) first = last = oid::kText;
   for (const Function* f : overloads) {
     if (f->args.size() == args.size() && f->args.front() == first && f->args.back() == last)
       return f;

@@ -41,23 +41,6 @@ class NumericSeries : public TableFunctionRows {
   Numeric next_, last_, step_;
 };
 
-class TimeSeries : public TableFunctionRows {
- public:
-  TimeSeries(int64_t first, int64_t last, Interval step, bool down)
-      : next_(first), last_(last), step_(step), down_(down) {}
-  SqlResult<bool> Next(Row* row) override {
-    if (down_ ? next_ < last_ : next_ > last_) return false;
-    row->assign(1, Datum::Int(next_));
-    SQL_ASSIGN_OR_RETURN(next_, AddInterval(next_, step_));
-    return true;
-  }
-
- private:
-  int64_t next_, last_;
-  Interval step_;
-  bool down_;
-};
-
 // Rows known at once.
 class FixedRows : public TableFunctionRows {
  public:
@@ -102,14 +85,6 @@ SqlResult<TableFunctionRowsPtr> Series(TableCall& call) {
     return Rows(
         std::make_unique<NumericSeries>(args[0].numeric_value(), args[1].numeric_value(), step));
   }
-  if (f.result == kTimestamp || f.result == kTimestamptz) {
-    const Interval step = ToInterval(args[2]);
-    const __int128 days = step.months * int64_t{30} + step.days;
-    const __int128 size = days * kMicrosPerDay + step.micros;
-    if (size == 0) return ZeroStep();
-    return Rows(
-        std::make_unique<TimeSeries>(args[0].int_value(), args[1].int_value(), step, size < 0));
-  }
   const int64_t step = args.size() > 2 ? args[2].int_value() : 1;
   if (step == 0) return ZeroStep();
   return Rows(std::make_unique<IntSeries>(args[0].int_value(), args[1].int_value(), step));
@@ -143,8 +118,6 @@ SqlResult<TableFunctionRowsPtr> NoRows(TableCall& call) {
 void RegisterCoreTableFunctions(RegistryBuilder* b) {
   for (TypeOid t : {kInt4, kInt8, kNumeric})
     b->Set("generate_series", {t, t, t}, t, Series).defaults = 1;
-  for (TypeOid t : {kTimestamp, kTimestamptz})
-    b->Set("generate_series", {t, t, kInterval}, t, Series);
   b->Table("pg_options_to_table", {kTextArray}, {{"option_name", kText}, {"option_value", kText}},
            OptionRows);
   b->Table("pg_get_keywords", {},

@@ -50,8 +50,7 @@ std::optional<sql::Type> CastTargetOf(Binder& binder, const std::string& name,
     if (sql::IsRecordType(arg.type) ||
         !sql::CanCoerce(arg.type, *type, sql::CastContext::kExplicit))
       break;
-    PrepareType(binder, *type);
-    return type;
+    return TypeOfOid(binder, type->oid);
   }
   return std::nullopt;
 }
@@ -131,6 +130,10 @@ ExprPtr Binder::BindFunction(const parser::FunctionCall& call, Scope* scope, Cla
   CheckArgumentNames(call);
   std::vector<ExprPtr> args = BindExprs(call.args, scope, clause);
   if (args.size() == 1 && call.arg_names.empty()) {
+    const std::optional<size_t> field = FieldPosition(args[0]->type, name);
+    if (field && !sql::ResolveFunction(name, sql::TypesOf(args)).ok()) {
+      return sql::BuildField(std::move(args[0]), *field);
+    }
     if (std::optional<sql::Type> type = CastTargetOf(*this, name, *args[0])) {
       return CastTo(std::move(args[0]), std::move(*type), call.location);
     }

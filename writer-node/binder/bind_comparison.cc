@@ -25,7 +25,12 @@ void RequireColumns(const Query& query, size_t width, int location) {
 
 // Returns the name of a clause that cannot have a sub-select; null for the others.
 const char* PlaceWithoutSubqueries(Clause clause) {
-  if (clause == Clause::kCheck) return "check constraint";
+  if (clause == Clause::kCheck || clause == Clause::kDomainCheck) return "check constraint";
+  if (clause == Clause::kIndex) return "index expression";
+  if (clause == Clause::kIndexPredicate) return "index predicate";
+  if (clause == Clause::kGenerated) return "column generation expression";
+  if (clause == Clause::kAlterUsing) return "transform expression";
+  if (clause == Clause::kCopyWhere) return "COPY FROM WHERE condition";
   if (clause == Clause::kDefault) return "DEFAULT expression";
   if (clause == Clause::kExecute) return "EXECUTE parameter";
   return nullptr;

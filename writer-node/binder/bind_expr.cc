@@ -184,7 +184,8 @@ ExprPtr Binder::BindCast(const parser::CastExpr& cast, Scope* scope, Clause clau
   sql::Type type = ResolveType(cast.type);
   // ARRAY[...]::t[] casts each element, so that they need no common type.
   ExprPtr arg =
-      cast.arg->kind == parser::ExprKind::kArray && sql::IsArrayType(type)
+      cast.arg->kind == parser::ExprKind::kArray && sql::IsArrayType(type) &&
+              type.oid != oid::kInt2Vector && type.oid != oid::kOidVector
           ? BindArray(*this, To<parser::ArrayExpr>(*cast.arg), &sql::BaseType(type), scope, clause)
           : BindExpr(*cast.arg, scope, clause);
   return CastTo(std::move(arg), std::move(type),

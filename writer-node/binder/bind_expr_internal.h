@@ -1,6 +1,7 @@
 // What the files that bind expressions share. Private to them.
 #pragma once
 
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -23,6 +24,8 @@ ExprPtr BindDistinct(Binder& binder, const parser::DistinctExpr& expr, Scope* sc
 // Binds the fields of ROW(...), with stars expanded.
 std::vector<ExprPtr> BindRowFields(Binder& binder, const parser::Expr& row, Scope* scope,
                                    Clause clause);
+// Returns the position of a field; none if the type has no such field.
+std::optional<size_t> FieldPosition(const sql::Type& type, const std::string& name);
 ExprPtr BindWholeRow(Binder& binder, const ScopeRelation& relation, int location);
 ExprPtr BindSubscript(Binder& binder, const parser::SubscriptExpr& expr, Scope* scope,
                       Clause clause);

@@ -13,6 +13,21 @@ bool IsSystemColumn(const std::string& name) {
          name == "cmin" || name == "cmax";
 }
 
+// Returns the table whose system column an unqualified name means; null if there is none.
+const ScopeRelation* OnlyTable(const Scope* scope, const parser::ColumnRef& ref) {
+  const ScopeRelation* found = nullptr;
+  for (; scope != nullptr && found == nullptr; scope = scope->parent) {
+    for (const ScopeRelation& relation : scope->relations) {
+      if (relation.table == nullptr || relation.table->is_view()) continue;
+      if (found != nullptr) {
+        Fail("42702", "column reference \"" + ref.name[0] + "\" is ambiguous", ref.location);
+      }
+      found = &relation;
+    }
+  }
+  return found;
+}
+
 const ScopeRelation& RequireRelation(Binder& binder, const std::string& schema,
                                      const std::string& alias, Scope* scope, int location) {
   if (const ScopeRelation* relation = binder.FindRelation(schema, alias, scope)) return *relation;
@@ -84,8 +99,8 @@ ExprPtr Binder::BindColumnRef(const parser::ColumnRef& ref, Scope* scope) {
   if (ref.name.size() == 1) {
     const FoundColumn found = FindUnqualified(name, scope, ref.location);
     if (found.column != nullptr) return ReadColumn(*found.column, ref.location);
-    if (IsSystemColumn(name) && scope->relations.size() == 1 && scope->relations[0].table) {
-      return BindSystemColumn(scope->relations[0], name, ref.location);
+    if (const ScopeRelation* owner = IsSystemColumn(name) ? OnlyTable(scope, ref) : nullptr) {
+      return BindSystemColumn(*owner, name, ref.location);
     }
     if (const ScopeRelation* relation = FindRelation("", name, scope)) {
       return BindWholeRow(*this, *relation, ref.location);
@@ -149,6 +164,7 @@ void Binder::CheckCatalogName(const parser::RelationName& name) {
 
 catalog::TablePtr Binder::FindTable(const parser::RelationName& name) {
   CheckCatalogName(name);
+  if (name.schema == "pg_temp") return catalog_.FindTable(options_.temp_schema, name.name);
   if (!name.schema.empty()) return catalog_.FindTable(name.schema, name.name);
   for (const std::string& schema : path_) {
     if (auto table = catalog_.FindTable(schema, name.name)) return table;

@@ -8,15 +8,6 @@
 namespace borealis::binder {
 namespace {
 
-// Returns the position of a field; none if the type has no such field.
-std::optional<size_t> FieldPosition(const sql::Type& type, const std::string& name) {
-  const std::vector<sql::RecordField>* fields = sql::FieldsOf(type);
-  for (size_t i = 0; fields != nullptr && i < fields->size(); ++i) {
-    if ((*fields)[i].name == name) return i;
-  }
-  return std::nullopt;
-}
-
 ExprPtr BindArraySubscript(Binder& binder, const parser::Expr* subscript, Scope* scope,
                            Clause clause) {
   if (subscript == nullptr) return sql::MakeNull({sql::oid::kVoid, -1});
@@ -114,6 +105,14 @@ ExprPtr SelectFieldToAssign(ExprPtr container, const std::string& column, const 
 }
 
 }  // namespace
+
+std::optional<size_t> FieldPosition(const sql::Type& type, const std::string& name) {
+  const std::vector<sql::RecordField>* fields = sql::FieldsOf(type);
+  for (size_t i = 0; fields != nullptr && i < fields->size(); ++i) {
+    if ((*fields)[i].name == name) return i;
+  }
+  return std::nullopt;
+}
 
 void FailField(const std::string& name, sql::TypeOid type, int location) {
   if (type == sql::oid::kRecord) {

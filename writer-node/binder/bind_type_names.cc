@@ -25,7 +25,7 @@ std::vector<std::string> SchemasToSearch(Binder& binder, const parser::Qualified
          location);
   }
   const std::string& schema = name[name.size() - 2];
-  if (schema == "pg_temp") return {binder.path().front()};
+  if (schema == "pg_temp") return {binder.options_.temp_schema};
   if (schema != "pg_catalog" && schema != "information_schema" &&
       binder.catalog_.FindSchema(schema) == nullptr) {
     Fail("3F000", "schema \"" + schema + "\" does not exist", location);
@@ -68,7 +68,7 @@ void BindDomainChecks(Binder& binder, const sql::TypeDefinition& domain) {
   scope.unqualified.push_back({"value", 0, domain.base});
   auto checks = std::make_unique<sql::BoundDomainChecks>();
   for (const sql::DomainCheck& check : domain.checks) {
-    ExprPtr condition = binder.BindCatalogExpr(check.sql, &scope, Clause::kCheck);
+    ExprPtr condition = binder.BindCatalogExpr(check.sql, &scope, Clause::kDomainCheck);
     checks->push_back(Check(sql::CoerceToBool(std::move(condition), "CHECK"), -1));
   }
   --depth;
@@ -156,12 +156,16 @@ void PrepareType(Binder& binder, const sql::Type& type) {
 sql::Type TypeOfOid(Binder& binder, sql::TypeOid oid, int32_t typmod) {
   sql::Type type = catalog::FindSqlType(binder.catalog_, oid).value_or(sql::Type{oid, -1});
   type.typmod = typmod;
+  if (type.definition != nullptr) binder.NoteType(oid);
   PrepareType(binder, type);
   return type;
 }
 
 sql::Type Binder::ResolveType(const parser::TypeName& name) {
-  sql::Type type = RequireNamedType(*this, name);
+  const sql::TypeOid pinned = PinnedType(name.location);
+  sql::Type type = pinned != 0 ? TypeOfOid(*this, pinned) : RequireNamedType(*this, name);
+  if (type.definition != nullptr && type.oid != sql::oid::kRecord)
+    NoteType(type.oid, name.location);
   if (!name.modifiers.empty() && type.definition != nullptr) {
     Fail("42601", "type modifier is not allowed for type \"" + parser::NameText(name.names) + "\"",
          name.location);
