@@ -92,6 +92,26 @@ void UseClientTls(const tls::Flags& tls_flags, bool required, Flags* flags) {
   flags->client_tls_required = required;
 }
 
+void UseInitialDatabase(const std::string& database, const std::string& owner,
+                        const std::string& password_file, Flags* flags) {
+  if (database.empty() && !owner.empty()) Refuse("--initial-owner needs --initial-database");
+  if (owner.empty() && !password_file.empty())
+    Refuse("--initial-owner-password-file needs --initial-owner");
+  if (database == "postgres" || database == "template0" || database == "template1") {
+    Refuse("--initial-database: every cluster already has a database " + database);
+  }
+  if (owner == flags->superuser || owner == "public" || owner == "none" ||
+      owner.starts_with("pg_")) {
+    Refuse("--initial-owner: the role name " + owner + " is taken or reserved");
+  }
+  flags->initial_database = database;
+  flags->initial_owner = owner;
+  if (password_file.empty()) return;
+  Result<std::string> read = ReadPassword(password_file);
+  if (!read.ok()) Refuse("--initial-owner-password-file: " + read.status().message());
+  flags->initial_owner_password = *std::move(read);
+}
+
 }  // namespace
 
 Result<std::string> ReadPassword(const std::string& path) {
@@ -147,6 +167,12 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                             "File with the superuser's password; made so at each start, and when "
                             "the file changes."),
                       "");
+  auto database =
+      registry.String(Named("initial-database", "Database to create with a new cluster."), "", 63);
+  auto owner = registry.String(
+      Named("initial-owner", "Login role to create as the owner of that database."), "", 63);
+  auto owner_password = registry.String(
+      Named("initial-owner-password-file", "File with the first password of that role."), "");
   auto connections = registry.Int(Named("max-connections", "Sessions at once."), 100, 1, 100000);
   auto snapshot_age = registry.Time(
       Named("snapshot-age-max",
@@ -192,6 +218,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
     if (!read.ok()) Refuse("--superuser-password-file: " + read.status().message());
     flags.superuser_password = *std::move(read);
   }
+  UseInitialDatabase(*database, *owner, *owner_password, &flags);
   flags.connections_max = static_cast<size_t>(*connections);
   flags.snapshots.age_max = std::chrono::duration_cast<milliseconds>(*snapshot_age);
   flags.snapshots.versions_max = static_cast<uint64_t>(*snapshot_versions);

@@ -20,6 +20,10 @@ struct Flags {
   std::string superuser;
   std::string superuser_password_file;            // may be empty
   std::optional<std::string> superuser_password;  // what stood there at the start
+  // Created with the cluster, and never later. Empty: none.
+  std::string initial_database;
+  std::string initial_owner;
+  std::optional<std::string> initial_owner_password;
   txn::TxnManager::SnapshotLimits snapshots;
   size_t connections_max = 100;
   env::Duration drain_timeout{};

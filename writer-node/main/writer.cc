@@ -1,7 +1,8 @@
 #include "writer-node/main/writer.h"
 
 #include "writer-node/catalog/ddl.h"
-#include "writer-node/pgwire/scram.h"
+#include "writer-node/session/access/builtin_objects.h"
+#include "writer-node/session/access/passwords.h"
 
 namespace borealis::writer_main {
 namespace {
@@ -37,13 +38,6 @@ session::SessionOptions MakeSessionOptions(const Flags& flags) {
   options.tls = flags.tls.clients;
   options.tls_required = flags.client_tls_required;
   return options;
-}
-
-Result<std::string> MakeVerifier(const std::string& password) {
-  ASSIGN_OR_RETURN(
-      pgwire::ScramVerifier verifier,
-      pgwire::MakeScramVerifier(password, env::SystemRandom().FillBytes(pgwire::kScramSaltBytes)));
-  return verifier.ToString();
 }
 
 }  // namespace
@@ -98,6 +92,7 @@ void Writer::Boot() {
                                {"listen", listener_->address()},
                                {"version", storage_.local_version()}});
       fibers_.Spawn("sweeper", [this] { sweeper_.Run(); });
+      fibers_.Spawn("analyzer", [this] { analyzer_.Run(); });
       if (password_) fibers_.Spawn("password", [this] { WatchPassword(); });
       return Probe();
     }
@@ -119,9 +114,24 @@ Status Writer::BootOnce() {
   options.superuser = flags_.superuser;
   options.timeout = kBootTimeout;
   if (password_) {
-    ASSIGN_OR_RETURN(options.scram_verifier, MakeVerifier(*password_));
+    ASSIGN_OR_RETURN(options.scram_verifier,
+                     session::MakePasswordVerifier(*password_, env::SystemRandom()));
+  }
+  if (!flags_.initial_database.empty()) {
+    session::InitialDatabase initial{flags_.initial_database, flags_.initial_owner, ""};
+    if (flags_.initial_owner_password) {
+      ASSIGN_OR_RETURN(
+          initial.scram_verifier,
+          session::MakePasswordVerifier(*flags_.initial_owner_password, env::SystemRandom()));
+    }
+    session::AddInitialDatabase(initial, &options);
   }
   RETURN_IF_ERROR(catalog_.Start(options));
+  Status builtins = session::EnsureBuiltinObjects(&catalog_, kBootTimeout);
+  // Writers that start together race for it; the losers find it done.
+  if (builtins.code() == Code::kConflict)
+    builtins = session::EnsureBuiltinObjects(&catalog_, kBootTimeout);
+  RETURN_IF_ERROR(builtins);
   RETURN_IF_ERROR(sessions_.LoadMockSecret(kBootTimeout));
   return EnsureSuperuser();
 }
@@ -150,9 +160,8 @@ Status Writer::EnsureSuperuserOnce() {
   catalog::RoleDescriptor changed;
   if (role != nullptr) {
     changed = *role;
-    Result<pgwire::ScramVerifier> old = pgwire::ScramVerifier::Parse(role->scram_verifier);
-    if (old.ok() && role->superuser && role->can_login &&
-        pgwire::VerifierMatchesPassword(*old, *password_)) {
+    if (role->superuser && role->can_login &&
+        session::PasswordMatches(role->scram_verifier, *password_)) {
       return Status::Ok();
     }
   } else {
@@ -161,9 +170,10 @@ Status Writer::EnsureSuperuserOnce() {
   }
   changed.superuser = true;
   changed.can_login = true;
-  ASSIGN_OR_RETURN(changed.scram_verifier, MakeVerifier(*password_));
+  ASSIGN_OR_RETURN(changed.scram_verifier,
+                   session::MakePasswordVerifier(*password_, env::SystemRandom()));
   catalog::Ddl ddl(&catalog_, txn.get());
-  RETURN_IF_ERROR(ddl.PutRole(changed));
+  RETURN_IF_ERROR(ddl.Put(&changed));
   Result<txn::CommitResult> committed = txn->Commit();
   if (!committed.ok()) return committed.status();
   logger_.Info("the superuser's password was set", {{"role", flags_.superuser}});

@@ -13,6 +13,7 @@
 #include "common/obs/metrics.h"
 #include "proto/admin.pb.h"
 #include "writer-node/buffer_pool/buffer_pool.h"
+#include "writer-node/catalog/analyzer.h"
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/sweeper.h"
 #include "writer-node/main/flags.h"
@@ -65,6 +66,7 @@ class Writer {
   txn::TxnManager txns_;
   catalog::Catalog catalog_;
   catalog::Sweeper sweeper_;
+  catalog::AutoAnalyzer analyzer_{&catalog_};
   session::SessionManager sessions_;
   std::unique_ptr<env::Listener> listener_;
   env::FiberGroup fibers_;

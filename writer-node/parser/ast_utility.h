@@ -37,6 +37,7 @@ struct TransactionStmt final : Statement {
 enum class SetKind : uint8_t {
   kValue,            // SET name = values
   kDefault,          // SET name TO DEFAULT
+  kCurrent,          // SET name FROM CURRENT
   kReset,            // RESET name
   kResetAll,         // RESET ALL
   kTransaction,      // SET TRANSACTION modes
@@ -79,7 +80,8 @@ struct DeclareCursorStmt final : Statement {
   std::string name;
   bool binary = false;
   bool hold = false;
-  bool scroll = false;  // SCROLL asked for
+  bool scroll = false;     // SCROLL asked for
+  bool no_scroll = false;  // NO SCROLL asked for
   std::shared_ptr<Statement> select;
 };
 enum class FetchDirection : uint8_t { kForward, kBackward, kAbsolute, kRelative };
@@ -107,6 +109,13 @@ struct VacuumStmt final : Statement {
   bool vacuum = true;  // false: ANALYZE
   std::vector<Option> options;
   std::vector<RelationName> tables;
+  std::vector<std::vector<std::string>> columns;  // for each table
+};
+
+struct LockStmt final : Statement {
+  LockStmt() : Statement(StatementKind::kLock) {}
+  std::vector<RelationName> tables;
+  int mode = 1;  // as PostgreSQL numbers them: 1 ACCESS SHARE to 8 ACCESS EXCLUSIVE
 };
 
 struct CheckpointStmt final : Statement {

@@ -3,7 +3,8 @@
 #include <cstdint>
 #include <limits>
 
-#include "writer-node/parser/convert.h"
+// Last: it includes PostgreSQL's headers.
+#include "writer-node/parser/convert_access.h"
 
 namespace borealis::parser {
 namespace {
@@ -23,47 +24,41 @@ Isolation IsolationOf(const std::string& name, int location) {
        location);
 }
 
-std::string RoleName(const ::RoleSpec* role) {
-  switch (role->roletype) {
-    case ROLESPEC_CSTRING:
-      return Text(role->rolename);
-    case ROLESPEC_PUBLIC:
-      Fail("42939", "role name \"public\" is reserved", role->location);
-    default:
-      Unsupported("CURRENT_USER, CURRENT_ROLE or SESSION_USER here", role->location);
-  }
+// SET TIME ZONE INTERVAL '-08:00' HOUR TO MINUTE is the only value that has a type.
+std::string SetValueText(const ::Node* value) {
+  if (Tag(value) != T_TypeCast) return ValueText(value).value_or("");
+  const auto* cast = As<::TypeCast>(value);
+  std::string text = ValueText(cast->arg).value_or("");
+  const bool bare_number = text.find_first_not_of("+-0123456789 ") == std::string::npos;
+  if (bare_number && cast->typeName->typmods != nullptr) text += " hours";
+  return "INTERVAL '" + text + "'";
 }
 
-RoleOptions ConvertRoleOptions(const ::List* options) {
-  RoleOptions out;
-  ForEach<::DefElem>(options, [&](const ::DefElem* option) {
-    const std::string name = Text(option->defname);
-    if (name == "password") {
-      if (option->arg == nullptr) {
-        out.password_null = true;
-      } else {
-        out.password = ValueText(option->arg);
-      }
-    } else if (name == "superuser") {
-      out.superuser = BooleanOption(option);
-    } else if (name == "inherit") {
-      out.inherit = BooleanOption(option);
-    } else if (name == "createrole") {
-      out.create_role = BooleanOption(option);
-    } else if (name == "createdb") {
-      out.create_db = BooleanOption(option);
-    } else if (name == "canlogin") {
-      out.login = BooleanOption(option);
-    } else if (name == "isreplication") {
-      out.replication = BooleanOption(option);
-    } else if (name == "bypassrls") {
-      out.bypass_rls = BooleanOption(option);
-    } else if (name == "connectionlimit" && Tag(option->arg) == T_Integer) {
-      out.connection_limit = As<::Integer>(option->arg)->ival;
-    } else {
-      Unsupported("the role option " + name, option->location);
-    }
+StatementPtr ConvertLock(const ::LockStmt* node) {
+  auto out = std::make_unique<LockStmt>();
+  ForEach<::RangeVar>(node->relations, [&](const ::RangeVar* relation) {
+    out->tables.push_back(ConvertRelation(relation));
   });
+  out->mode = node->mode;
+  return out;
+}
+
+StatementPtr ConvertDiscard(const ::DiscardStmt* node) {
+  auto out = std::make_unique<DiscardStmt>();
+  switch (node->target) {
+    case DISCARD_ALL:
+      out->what = DiscardKind::kAll;
+      break;
+    case DISCARD_PLANS:
+      out->what = DiscardKind::kPlans;
+      break;
+    case DISCARD_SEQUENCES:
+      out->what = DiscardKind::kSequences;
+      break;
+    case DISCARD_TEMP:
+      out->what = DiscardKind::kTemporary;
+      break;
+  }
   return out;
 }
 
@@ -152,23 +147,21 @@ StatementPtr Converter::ConvertTransaction(const ::TransactionStmt* node) {
   return out;
 }
 
-StatementPtr Converter::ConvertSet(const ::VariableSetStmt* node) {
-  auto out = std::make_unique<SetStmt>();
+void ConvertSetInto(const ::VariableSetStmt* node, SetStmt* out) {
   out->local = node->is_local;
   out->name = Lower(Text(node->name));
   switch (node->kind) {
     case VAR_SET_VALUE:
       out->what = SetKind::kValue;
-      ForEach<::Node>(node->args, [&](const ::Node* arg) {
-        if (Tag(arg) == T_TypeCast) Unsupported("SET TIME ZONE INTERVAL");
-        out->values.push_back(ValueText(arg).value_or(""));
-      });
+      ForEach<::Node>(node->args,
+                      [&](const ::Node* arg) { out->values.push_back(SetValueText(arg)); });
       break;
     case VAR_SET_DEFAULT:
       out->what = SetKind::kDefault;
       break;
     case VAR_SET_CURRENT:
-      Unsupported("SET ... FROM CURRENT");
+      out->what = SetKind::kCurrent;
+      break;
     case VAR_SET_MULTI:
       if (Text(node->name) == "TRANSACTION") {
         out->what = SetKind::kTransaction;
@@ -186,6 +179,11 @@ StatementPtr Converter::ConvertSet(const ::VariableSetStmt* node) {
       out->what = SetKind::kResetAll;
       break;
   }
+}
+
+StatementPtr Converter::ConvertSet(const ::VariableSetStmt* node) {
+  auto out = std::make_unique<SetStmt>();
+  ConvertSetInto(node, out.get());
   return out;
 }
 
@@ -204,7 +202,12 @@ StatementPtr Converter::ConvertCursor(const ::DeclareCursorStmt* node) {
   out->binary = (node->options & CURSOR_OPT_BINARY) != 0;
   out->hold = (node->options & CURSOR_OPT_HOLD) != 0;
   out->scroll = (node->options & CURSOR_OPT_SCROLL) != 0;
+  out->no_scroll = (node->options & CURSOR_OPT_NO_SCROLL) != 0;
+  if (out->scroll && out->no_scroll) Fail("42P11", "cannot specify both SCROLL and NO SCROLL");
   out->select = Convert(node->query);
+  if (out->select->kind != StatementKind::kSelect) {
+    Fail("42601", "SELECT ... INTO is not allowed here");
+  }
   return out;
 }
 
@@ -237,36 +240,8 @@ StatementPtr Converter::ConvertVacuum(const ::VacuumStmt* node) {
   out->options = ConvertOptions(node->options);
   ForEach<::VacuumRelation>(node->rels, [&](const ::VacuumRelation* rel) {
     out->tables.push_back(ConvertRelation(rel->relation));
+    out->columns.push_back(ConvertStrings(rel->va_cols));
   });
-  return out;
-}
-
-StatementPtr Converter::ConvertCreateRole(const ::CreateRoleStmt* node) {
-  if (node->stmt_type == ROLESTMT_GROUP) Unsupported("CREATE GROUP");
-  auto out = std::make_unique<CreateRoleStmt>();
-  out->name = Text(node->role);
-  out->user = node->stmt_type == ROLESTMT_USER;
-  out->options = ConvertRoleOptions(node->options);
-  return out;
-}
-
-StatementPtr Converter::ConvertAlterRole(const ::AlterRoleStmt* node) {
-  auto out = std::make_unique<AlterRoleStmt>();
-  if (node->role->roletype == ROLESPEC_CURRENT_USER ||
-      node->role->roletype == ROLESPEC_CURRENT_ROLE) {
-    out->current_user = true;
-  } else {
-    out->name = RoleName(node->role);
-  }
-  out->options = ConvertRoleOptions(node->options);
-  return out;
-}
-
-StatementPtr Converter::ConvertDropRole(const ::DropRoleStmt* node) {
-  auto out = std::make_unique<DropRoleStmt>();
-  ForEach<::RoleSpec>(node->roles,
-                      [&](const ::RoleSpec* role) { out->names.push_back(RoleName(role)); });
-  out->if_exists = node->missing_ok;
   return out;
 }
 
@@ -303,24 +278,10 @@ StatementPtr Converter::ConvertUtility(const ::Node* node) {
       out->name = Text(As<::ClosePortalStmt>(node)->portalname);
       return out;
     }
-    case T_DiscardStmt: {
-      auto out = std::make_unique<DiscardStmt>();
-      switch (As<::DiscardStmt>(node)->target) {
-        case DISCARD_ALL:
-          out->what = DiscardKind::kAll;
-          break;
-        case DISCARD_PLANS:
-          out->what = DiscardKind::kPlans;
-          break;
-        case DISCARD_SEQUENCES:
-          out->what = DiscardKind::kSequences;
-          break;
-        case DISCARD_TEMP:
-          out->what = DiscardKind::kTemporary;
-          break;
-      }
-      return out;
-    }
+    case T_DiscardStmt:
+      return ConvertDiscard(As<::DiscardStmt>(node));
+    case T_LockStmt:
+      return ConvertLock(As<::LockStmt>(node));
     case T_UnlistenStmt: {
       auto out = std::make_unique<DiscardStmt>();
       out->what = DiscardKind::kListeners;
@@ -332,13 +293,8 @@ StatementPtr Converter::ConvertUtility(const ::Node* node) {
       return std::make_unique<CheckpointStmt>();
     case T_ExplainStmt:
       return ConvertExplain(As<::ExplainStmt>(node));
-    case T_CreateRoleStmt:
-      return ConvertCreateRole(As<::CreateRoleStmt>(node));
-    case T_AlterRoleStmt:
-      return ConvertAlterRole(As<::AlterRoleStmt>(node));
-    case T_DropRoleStmt:
-      return ConvertDropRole(As<::DropRoleStmt>(node));
     default:
+      if (StatementPtr out = ConvertAccessStatement(node)) return out;
       Unsupported(UnsupportedStatementName(node));
   }
 }

@@ -150,9 +150,6 @@ Result<ScramVerifier> ScramVerifier::Parse(std::string_view text) {
 
 Result<ScramVerifier> MakeScramVerifier(std::string_view password, ByteView salt, int iterations) {
   if (password.empty()) return InvalidArgument("the password is empty");
-  bool ascii =
-      std::all_of(password.begin(), password.end(), [](char c) { return c >= 0x20 && c < 0x7F; });
-  if (!ascii) return Unsupported("a plain-text password with characters other than ASCII");
   return VerifierFrom(password, salt, iterations);
 }
 

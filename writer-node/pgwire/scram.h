@@ -2,9 +2,7 @@
 // catalog, and the server's side of an exchange. docs/design/authentication.md. Pure: nonces and
 // salts are passed in.
 //
-// Passwords are compared after SASLprep (RFC 4013) by both sides. It leaves printable ASCII as it
-// is, and only that is accepted here when a verifier is made from a plain text; a client that makes
-// the verifier itself (psql's \password does) may use any password.
+// Passwords are taken as bytes: the caller applies SASLprep (RFC 4013).
 #pragma once
 
 #include <cstdint>
@@ -38,8 +36,7 @@ struct ScramVerifier {
   static Result<ScramVerifier> Parse(std::string_view text);
 };
 
-// kUnsupported for a password with characters other than printable ASCII, kInvalidArgument for an
-// empty one. Takes a few milliseconds.
+// kInvalidArgument for an empty password. Takes a few milliseconds.
 Result<ScramVerifier> MakeScramVerifier(std::string_view password, ByteView salt,
                                         int iterations = kScramIterations);
 // True when the password makes this verifier. Takes as long as MakeScramVerifier.

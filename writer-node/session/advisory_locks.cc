@@ -16,11 +16,12 @@ constexpr storage_client::Milliseconds kReleaseWait{2000};
 
 }  // namespace
 
-AdvisoryLocks::Name AdvisoryLocks::NameOf(const sql::AdvisoryLock& lock) {
+AdvisoryLocks::Name AdvisoryLocks::NameOf(const sql::AdvisoryLock& lock) const {
   Name name;
   PutU8(&name.object, kAdvisory);
   PutU8(&name.object, lock.two_keys ? 2 : 1);  // pg_advisory_lock(0, 1) is not pg_advisory_lock(1)
   PutU64(&name.object, static_cast<uint64_t>(lock.key));
+  if (database_ != catalog::kDefaultDatabaseOid) PutU32(&name.object, database_);
   name.shared = lock.shared;
   return name;
 }

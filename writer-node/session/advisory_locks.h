@@ -13,6 +13,7 @@
 #include "common/env/clock.h"
 #include "common/sql/error.h"
 #include "common/sql/session_context.h"
+#include "writer-node/catalog/access_descriptors.h"
 #include "writer-node/storage_client/storage.h"
 
 namespace borealis::session {
@@ -22,6 +23,9 @@ class AdvisoryLocks {
   // `session` names this one among the writer's. Borrows the storage.
   AdvisoryLocks(storage_client::Storage* storage, uint64_t session)
       : storage_(storage), session_(session) {}
+
+  // Locks of different databases do not conflict. Requires that none is held.
+  void set_database(catalog::Oid database) { database_ = database; }
 
   // Calls the function, which may block, in a fiber that the session can cancel; answers why it was
   // cancelled, if so.
@@ -57,7 +61,7 @@ class AdvisoryLocks {
     uint64_t of_session = 0;
     uint64_t of_transaction = 0;
   };
-  static Name NameOf(const sql::AdvisoryLock& lock);
+  Name NameOf(const sql::AdvisoryLock& lock) const;
   void Count(const sql::AdvisoryLock& lock, const Name& name, Held* held);
   // Forgets it if nothing counts on it any more; its id goes to `free`.
   void Settle(std::map<Name, Held>::iterator held, std::vector<TxnId>* free);
@@ -65,6 +69,7 @@ class AdvisoryLocks {
 
   storage_client::Storage* const storage_;
   const uint64_t session_;
+  catalog::Oid database_ = catalog::kDefaultDatabaseOid;
   std::map<Name, Held> held_;
   std::vector<Name> of_transaction_;  // in the order they were taken; one may stand there twice
   bool used_ = false;

@@ -1,29 +1,40 @@
-// DECLARE, FETCH, MOVE, CLOSE: cursors are portals that are named in SQL. Forward only, within a
-// transaction.
+// Implements DECLARE, FETCH, MOVE and CLOSE. Cursors are portals that are named in SQL.
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
 
-sql::SqlStatus Session::RunDeclare(const parser::DeclareCursorStmt& stmt, const Query& query,
+sql::SqlStatus Session::RunDeclare(const parser::DeclareCursorStmt& stmt, const Portal& portal,
                                    Outcome* outcome) {
+  using Scroll = CursorPosition::Scroll;
   outcome->tag = "DECLARE CURSOR";
-  if (stmt.hold) return sql::FeatureNotSupported("DECLARE CURSOR ... WITH HOLD");
-  if (stmt.scroll) return sql::FeatureNotSupported("DECLARE ... SCROLL CURSOR");
-  if (block_.state() != TransactionBlock::State::kBlock) {
-    return {"25P01", "DECLARE CURSOR can only be used in transaction blocks"};
-  }
+  if (!stmt.hold) SQL_RETURN_IF_ERROR(RequireBlock("DECLARE CURSOR"));
   if (portals_.contains(stmt.name)) {
     return {"42P03", "cursor \"" + stmt.name + "\" already exists"};
   }
-  Portal cursor;
+  if (portals_.size() >= kPortalsMax) return {"53000", "too many portals"};
+  Portal cursor = InnerPortal(portal);
+  SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan,
+                       PlanForDescribe(&cursor.query, &cursor.param_types));
+  if (plan->modifying_ctes) {
+    return {"0A000", "DECLARE CURSOR must not contain data-modifying statements in WITH"};
+  }
+  if (!plan->read_only && (stmt.hold || stmt.scroll)) {
+    return sql::FeatureNotSupported(stmt.hold ? "DECLARE CURSOR WITH HOLD ... FOR UPDATE"
+                                              : "DECLARE SCROLL CURSOR ... FOR UPDATE");
+  }
   cursor.cursor = true;
-  cursor.query = std::make_shared<Query>();
-  cursor.query->text = query.text;
-  cursor.query->statement = stmt.select;
+  cursor.hold = stmt.hold;
+  cursor.created = StatementTimestamp();
+  const bool forward = stmt.no_scroll || !plan->read_only;
+  cursor.position = CursorPosition(stmt.scroll ? Scroll::kAlways
+                                   : forward   ? Scroll::kNever
+                                               : Scroll::kWhileSmall);
   if (stmt.binary) cursor.formats = {pgwire::Format::kBinary};
   // The address that the execution borrows the parameters from must not change any more.
   Portal& placed = portals_[stmt.name] = std::move(cursor);
   SqlStatus status = StartPlanned(&placed, false);
+  // It outlives its transaction's snapshot, so it takes all rows now.
+  if (status.ok() && stmt.hold) status = KeepStreamingPortals(&portal);
   if (!status.ok()) portals_.erase(stmt.name);
   return status;
 }
@@ -37,25 +48,16 @@ sql::SqlResult<Portal*> Session::FindCursor(const std::string& name) {
 }
 
 sql::SqlStatus Session::RunFetch(const parser::FetchStmt& stmt, Portal* portal, Outcome* outcome) {
-  SQL_ASSIGN_OR_RETURN(Portal * cursor, FindCursor(stmt.cursor));
-  if (stmt.direction != parser::FetchDirection::kForward || stmt.count < 0) {
-    return sql::SqlStatus("55000", "cursor can only scan forward")
-        .WithHint("Declare it with SCROLL option to enable backward scan.");
-  }
-  // Bind of an extended FETCH says the formats; else those of the cursor count.
-  if (!portal->formats.empty()) cursor->formats = portal->formats;
-  int64_t count = 0;
-  sql::Row row;
+  SQL_ASSIGN_OR_RETURN(Portal* const cursor, FindCursor(stmt.cursor));
+  // The client's Bind says the formats; without one, those of the cursor count.
+  const std::vector<pgwire::Format>& formats = in_extended_ ? portal->formats : cursor->formats;
+  const auto source = [&](sql::Row* row) { return NextRow(cursor, row); };
+  const auto sink = [&](const sql::Row& row) {
+    return stmt.move ? SqlStatus() : SendRow(*cursor, formats, row);
+  };
   cursor->pulling = true;
-  while (count < stmt.count && !cursor->done) {
-    SQL_ASSIGN_OR_RETURN(bool more, NextRow(cursor, &row));
-    if (!more) {
-      cursor->done = true;
-      break;
-    }
-    ++count;
-    if (!stmt.move) SQL_RETURN_IF_ERROR(SendRow(*cursor, row));
-  }
+  SQL_ASSIGN_OR_RETURN(const int64_t count,
+                       cursor->position.Fetch(stmt.direction, stmt.count, source, sink));
   cursor->pulling = false;
   outcome->tag = (stmt.move ? "MOVE " : "FETCH ") + std::to_string(count);
   return {};
@@ -71,6 +73,17 @@ sql::SqlStatus Session::RunCloseCursor(const parser::CloseCursorStmt& stmt, Outc
   SQL_RETURN_IF_ERROR(FindCursor(stmt.name).status());
   portals_.erase(stmt.name);
   return {};
+}
+
+std::vector<catalog::CursorRow> Session::CursorRows() const {
+  std::vector<catalog::CursorRow> rows;
+  for (const auto& [name, portal] : portals_) {
+    if (name.empty()) continue;
+    const bool binary = portal.cursor && !portal.formats.empty();
+    rows.push_back({name, std::string(std::string_view(portal.query->text)), portal.hold, binary,
+                    portal.position.scrollable(), portal.created});
+  }
+  return rows;
 }
 
 }  // namespace borealis::session

@@ -24,6 +24,7 @@ pgwire::ErrorFields ToFields(const sql::SqlStatus& status, pgwire::Severity seve
   f.schema = e.schema_name;
   f.table = e.table_name;
   f.column = e.column_name;
+  f.data_type = e.datatype_name;
   f.constraint = e.constraint_name;
   if (e.message == kResultTypesChanged) f.routine = "RevalidateCachedQuery";
   return f;

@@ -5,20 +5,16 @@
 // ran before it in that transaction, first looks at the type of the next message (a client that
 // wants an answer must send Sync or Flush next): if that is Sync, the statement is an auto-commit
 // one, is answered after its commit, and may be run again when it lost.
+#include "writer-node/session/client_text.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
-namespace {
-
-constexpr size_t kPreparedMax = 10000;
-constexpr size_t kPortalsMax = 1000;
-
-}  // namespace
 
 void Session::HandleExtended(const pgwire::Message& message) {
   using pgwire::FrontendType;
   in_extended_ = true;
+  several_statements_ = false;
   BeginStatement();
   SqlStatus status;
   switch (message.type) {
@@ -48,9 +44,7 @@ void Session::HandleExtended(const pgwire::Message& message) {
   if (!sent.ok()) closed_ = true;
   if (status.ok() || closed_) return;
   if (protocol_broken_) return ProtocolError(status.message());
-  DropUndonePortals();
-  block_.Fail();
-  ReportError(status);
+  FailStatement(status);
   skip_until_sync_ = true;
   // The client may have sent Flush behind it and wait for the answer before it sends Sync; that
   // Flush is skipped.
@@ -68,25 +62,27 @@ sql::SqlStatus Session::HandleParse(ByteView body) {
   Result<pgwire::ParseMessage> message = pgwire::DecodeParse(body);
   if (!message.ok()) return Malformed(message.status());
   const std::string name(message->name);
-  if (!pgwire::ValidUtf8(message->query) || !pgwire::ValidUtf8(name)) {
-    return {"22021", "invalid byte sequence for encoding \"UTF8\""};
-  }
+  std::string converted;
+  SQL_RETURN_IF_ERROR(FromClient(sql::Utf8Encoding(), name, &converted).status());
+  SQL_ASSIGN_OR_RETURN(const std::string_view text,
+                       FromClient(settings_.client_encoding(), message->query, &converted));
   if (!name.empty() && prepared_.contains(name)) {
     return {"42P05", "prepared statement \"" + name + "\" already exists"};
   }
   if (prepared_.size() >= kPreparedMax) return {"53000", "too many prepared statements"};
   if (name.empty()) prepared_.erase("");
-  SQL_ASSIGN_OR_RETURN(QueryPtr query, manager_->plans().Parse(message->query, message->types,
-                                                               settings_.search_path()));
+  SQL_ASSIGN_OR_RETURN(QueryPtr query,
+                       manager_->plans().Parse(text, message->types, ScopeFor(*LatestCatalog())));
   const parser::Statement* statement = query->statement.get();
   const bool ends = statement != nullptr && statement->kind == parser::StatementKind::kTransaction;
   if (statement != nullptr && !ends) SQL_RETURN_IF_ERROR(block_.CheckUsable());
   Prepared prepared;
   prepared.query = query;
-  if (statement != nullptr && IsPlanned(*statement)) {
-    SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, PlanForDescribe(&prepared.query, nullptr));
+  prepared.created = StatementTimestamp();
+  if (QueryPtr* planned = PlannedPart(&prepared.query)) {
+    SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, PlanForDescribe(planned, nullptr));
     prepared.param_types = ParamTypes(*plan);
-    prepared.result_types = ResultTypes(*plan);
+    if (planned == &prepared.query) prepared.result_types = ResultTypes(*plan);
   }
   prepared_[name] = std::move(prepared);
   connection_.out().ParseComplete();
@@ -101,7 +97,7 @@ sql::SqlResult<Prepared*> Session::FindPrepared(std::string_view name) {
 }
 
 sql::SqlResult<std::vector<sql::Datum>> Session::BindParameters(
-    const std::vector<uint32_t>& types, const pgwire::BindMessage& message) {
+    const std::vector<sql::Type>& types, const pgwire::BindMessage& message) {
   std::vector<sql::Datum> values;
   const size_t wanted = types.size();
   if (message.params.size() != wanted) {
@@ -115,18 +111,16 @@ sql::SqlResult<std::vector<sql::Datum>> Session::BindParameters(
       values.push_back(sql::Datum::Null());
       continue;
     }
-    const ByteView bytes = *message.params[i];
-    const sql::Type type{types[i], -1};
-    const bool text =
-        pgwire::BindMessage::FormatOf(message.param_formats, i) == pgwire::Format::kText;
-    if (text && !pgwire::ValidUtf8(bytes)) {
-      return SqlStatus("22021", "invalid byte sequence for encoding \"UTF8\"");
-    }
-    auto value = text ? sql::TextInput(type, bytes, io) : sql::BinaryInput(type, bytes, io);
+    const pgwire::Format format = pgwire::BindMessage::FormatOf(message.param_formats, i);
+    sql::Type type = types[i];
+    type.typmod = -1;
+    auto value = ReadClientValue(settings_.client_encoding(), type, format, *message.params[i], io);
     if (!value.ok()) {
       SqlStatus status = value.status();
-      status.mutable_error().context =
-          "portal \"" + std::string(message.portal) + "\" parameter $" + std::to_string(i + 1);
+      const std::string portal = message.portal.empty()
+                                     ? "unnamed portal"
+                                     : "portal \"" + std::string(message.portal) + "\"";
+      status.mutable_error().context = portal + " parameter $" + std::to_string(i + 1);
       return status;
     }
     values.push_back(*std::move(value));
@@ -150,27 +144,31 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
   portal.param_types = prepared->param_types;
   portal.result_types = prepared->result_types;
   size_t columns = 0;
-  if (statement != nullptr && IsPlanned(*statement)) {
-    SQL_ASSIGN_OR_RETURN(planner::PlanRef plan,
-                         PlanForDescribe(&prepared->query, &prepared->param_types));
+  std::vector<sql::Type> types;
+  if (QueryPtr* planned = PlannedPart(&prepared->query)) {
+    SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, PlanForDescribe(planned, &prepared->param_types));
+    types = plan->param_types;
     // Before the formats, of which the client sends one for each column that it knows.
     if (prepared->result_types && *prepared->result_types != ResultTypes(*plan)) {
       return ResultTypesChanged();
     }
     columns = plan->visible;
-  } else if (statement != nullptr) {
+  }
+  if (statement != nullptr && !IsPlanned(*statement)) {
     std::vector<planner::OutputColumn> described;
     SQL_ASSIGN_OR_RETURN(bool rows, UtilityColumns(*prepared->query, &described));
-    if (rows) columns = described.size();
+    columns = rows ? described.size() : 0;
   }
   portal.query = prepared->query;
-  SQL_ASSIGN_OR_RETURN(portal.params, BindParameters(portal.param_types, *message));
+  SQL_ASSIGN_OR_RETURN(portal.params, BindParameters(types, *message));
+  portal.created = StatementTimestamp();
   portal.savepoints = block_.savepoints();
   portal.formats = message->result_formats;
-  if (portal.formats.size() > 1 && portal.formats.size() != columns) {
+  if (columns > 0 && portal.formats.size() > 1 && portal.formats.size() != columns) {
     return {"08P01", "bind message has " + std::to_string(portal.formats.size()) +
                          " result formats but query has " + std::to_string(columns) + " columns"};
   }
+  if (columns == 0) portal.formats.clear();
   portals_.insert_or_assign(name, std::move(portal));
   connection_.out().BindComplete();
   return {};
@@ -246,7 +244,7 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
   Outcome outcome;
   SqlStatus status = RunInTransaction(
       [&](Outcome* o) {
-        if (auto_commit) {
+        if (auto_commit && !portal.cursor) {
           portal.run.reset();
           portal.kept.clear();
           portal.started = portal.done = false;
@@ -284,13 +282,13 @@ void Session::HandleSync() {
   skip_until_sync_ = false;
   if (block_.state() == TransactionBlock::State::kImplicit) {
     BeginStatement();
-    portals_.clear();
+    StopRuns();
     SqlStatus status = Explain(block_.CommitImplicit(nullptr));
     if (status.ok()) manager_->metrics().commits.Add();
     EndStatement();
     if (!status.ok()) ReportError(status);
   }
-  if (block_.state() == IdleState()) portals_.clear();
+  if (block_.state() == IdleState()) DropTransactionPortals();
   ready_wanted_ = true;
 }
 

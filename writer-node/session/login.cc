@@ -1,6 +1,5 @@
 // From the first byte to ReadyForQuery. docs/design/authentication.md.
 #include <algorithm>
-#include <cctype>
 
 #include "common/pki/certificate.h"
 #include "writer-node/pgwire/scram.h"
@@ -25,45 +24,17 @@ const std::string* FindParameter(const pgwire::StartupPacket& packet, std::strin
   return nullptr;
 }
 
-// "-c name=value --name=value -cname=value", with backslash escapes: the options parameter.
-std::optional<std::vector<std::pair<std::string, std::string>>> ParseOptions(
-    std::string_view text) {
-  std::vector<std::string> words(1);
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\\' && i + 1 < text.size()) {
-      words.back() += text[++i];
-    } else if (text[i] == ' ' || text[i] == '\t') {
-      if (!words.back().empty()) words.emplace_back();
-    } else {
-      words.back() += text[i];
-    }
-  }
-  if (words.back().empty()) words.pop_back();
-  std::vector<std::pair<std::string, std::string>> out;
-  for (size_t i = 0; i < words.size(); ++i) {
-    std::string setting;
-    if (words[i] == "-c" && i + 1 < words.size()) {
-      setting = words[++i];
-    } else if (words[i].starts_with("-c") || words[i].starts_with("--")) {
-      setting = words[i].substr(2);
-    } else {
-      return std::nullopt;
-    }
-    const size_t equals = setting.find('=');
-    if (equals == std::string::npos) return std::nullopt;
-    std::string name = setting.substr(0, equals);
-    std::replace(name.begin(), name.end(), '-', '_');
-    out.emplace_back(std::move(name), setting.substr(equals + 1));
-  }
-  return out;
-}
-
 }  // namespace
 
-bool Session::Refuse(std::string sqlstate, std::string message) {
+bool Session::Refuse(const SqlStatus& status) {
   manager_->metrics().login_failures.Add();
-  SendFatal(std::move(sqlstate), std::move(message));
+  connection_.out().Error(ToFields(status, pgwire::Severity::kFatal));
+  closed_ = true;
   return false;
+}
+
+bool Session::Refuse(std::string sqlstate, std::string message) {
+  return Refuse(SqlStatus(sqlstate, std::move(message)));
 }
 
 bool Session::Login() {
@@ -85,8 +56,9 @@ bool Session::Login() {
   if (packet.version_minor > 0 || !packet.unknown_options.empty()) {
     connection_.out().NegotiateProtocolVersion(3 << 16, packet.unknown_options);
   }
-  catalog::RolePtr role;
-  if (!Authenticate(*user, &role)) return false;
+  const catalog::SnapshotPtr snapshot = CatalogForLogin();
+  const catalog::RolePtr role = snapshot->FindRole(*user);
+  if (!Authenticate(*user, role)) return false;
 
   user_ = role->name;
   role_oid_ = role->oid;
@@ -96,14 +68,15 @@ bool Session::Login() {
   slot_taken_ = true;
   const std::string* database = FindParameter(packet, "database");
   database_ = database == nullptr || database->empty() ? user_ : *database;
-  if (database_ != services_.catalog->Latest()->database().name) {
-    return Refuse("3D000", "database \"" + database_ + "\" does not exist");
-  }
+  if (const SqlStatus status = EnterDatabase(*snapshot, *role); !status.ok()) return Refuse(status);
   connection_.set_logged_in();
   // Before any notice: until this has come, clients take nothing but errors and questions.
   connection_.out().AuthenticationOk();
-  if (!ApplyStartupParameters(packet)) return false;
-  Greet();
+  if (const SqlStatus status = ApplyFirstSettings(*snapshot, *role, packet); !status.ok()) {
+    return Refuse(status);
+  }
+  ReportSettings();
+  connection_.out().BackendKeyData(pid_, secret_);
   return true;
 }
 
@@ -177,16 +150,14 @@ Result<ByteView> Session::ReadSasl() {
   return message->body;
 }
 
-bool Session::Authenticate(const std::string& user, catalog::RolePtr* role) {
-  catalog::SnapshotPtr catalog = CatalogForLogin();
-  *role = catalog->FindRole(user);
+bool Session::Authenticate(const std::string& user, const catalog::RolePtr& role) {
   pgwire::ScramVerifier verifier = pgwire::MockVerifier(user, manager_->mock_secret());
   bool genuine = false;
   Result<pgwire::ScramVerifier> stored =
-      pgwire::ScramVerifier::Parse(*role == nullptr ? "" : (*role)->scram_verifier);
+      pgwire::ScramVerifier::Parse(role == nullptr ? "" : role->scram_verifier);
   if (stored.ok()) {
     verifier = *std::move(stored);
-    genuine = true;
+    genuine = !role->valid_until || *role->valid_until >= ClockTimestamp();
   }
   pgwire::ScramServer scram(std::move(verifier), genuine, MakeNonce(*services_.random));
 
@@ -228,59 +199,10 @@ bool Session::Authenticate(const std::string& user, catalog::RolePtr* role) {
   answer = scram.Final(*body);
   if (!answer.ok()) return failed(answer.status());
   connection_.out().AuthenticationSaslFinal(*answer);
-  if (!(*role)->can_login) {
+  if (!role->can_login) {
     return Refuse("28000", "role \"" + user + "\" is not permitted to log in");
   }
   return true;
-}
-
-bool Session::ApplyStartupParameters(const pgwire::StartupPacket& packet) {
-  settings_.SetInternal(SettingId::kServerVersion, ServerVersion());
-  settings_.SetInternal(SettingId::kWriter, manager_->options().writer_name);
-  settings_.SetInternal(SettingId::kIsSuperuser, IsSuperuser() ? "on" : "off");
-  settings_.SetInternal(SettingId::kSessionAuthorization, user_);
-  settings_.SetInternal(SettingId::kMaxConnections,
-                        std::to_string(manager_->options().connections_max));
-  std::vector<std::pair<std::string, std::string>> all;
-  for (const auto& [name, value] : packet.parameters) {
-    if (name == "user" || name == "database") continue;
-    if (name == "replication") {
-      if (value == "false" || value == "off" || value == "no" || value == "0") continue;
-      return Refuse("0A000", "replication connections are not supported");
-    }
-    if (name != "options") {
-      all.emplace_back(name, value);
-      continue;
-    }
-    auto options = ParseOptions(value);
-    if (!options) return Refuse("42601", "invalid command-line arguments for server process");
-    all.insert(all.end(), options->begin(), options->end());
-  }
-  for (const auto& [name, value] : all) {
-    if (!pgwire::ValidUtf8(value))
-      return Refuse("22021", "invalid byte sequence for encoding \"UTF8\"");
-    SqlStatus status = settings_.SetAtStartup(name, value);
-    if (status.ok()) continue;
-    // Drivers send the machine's own zone and style unasked: that must not lock them out. The
-    // session stays with UTC and ISO, and ParameterStatus says so.
-    std::string lower = name;
-    for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    const bool tolerated =
-        status.sqlstate() == "0A000" && (lower == "timezone" || lower == "datestyle");
-    if (!tolerated) {
-      manager_->metrics().login_failures.Add();
-      connection_.out().Error(ToFields(status, pgwire::Severity::kFatal));
-      closed_ = true;
-      return false;
-    }
-    Warn(std::string(status.sqlstate()), status.message());
-  }
-  return true;
-}
-
-void Session::Greet() {
-  ReportSettings();
-  connection_.out().BackendKeyData(pid_, secret_);
 }
 
 }  // namespace borealis::session

@@ -52,11 +52,12 @@ sql::SqlResult<catalog::SnapshotPtr> Session::BeginCatalogChange() {
   SQL_ASSIGN_OR_RETURN(catalog::SnapshotPtr snapshot, ExactCatalog());
   SQL_RETURN_IF_ERROR(RecordCatalogRead());
   block_.set_has_ddl();
+  block_.set_has_queried();
   return snapshot;
 }
 
 sql::SqlStatus Session::RequireOwnTransaction(std::string_view command) {
-  if (auto_commit_) return {};
+  if (began_transaction_ && !several_statements_) return {};
   return {"25001", std::string(command) + " cannot run inside a transaction block"};
 }
 
@@ -65,9 +66,14 @@ sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& stateme
                                                 const NestedOptions& options) {
   if (nesting_ >= kNestingMax) return SqlStatus("54001", "stack depth limit exceeded");
   Portal portal;
-  SQL_ASSIGN_OR_RETURN(portal.query, BorrowedQuery(statement, text));
-  portal.query->given_types = portal.param_types = options.param_types;
-  portal.params = options.params;
+  if (statement.kind == parser::StatementKind::kExecute) {
+    SQL_ASSIGN_OR_RETURN(
+        portal, PortalForExecute(static_cast<const parser::ExecuteStmt&>(statement), text));
+  } else {
+    SQL_ASSIGN_OR_RETURN(portal.query, BorrowedQuery(statement, text));
+    portal.query->given_types = portal.param_types = options.param_types;
+    portal.params = options.params;
+  }
   portal.check_privileges = options.check_privileges;
   NestedResult result;
   const auto run = [&]() -> SqlStatus {
@@ -81,12 +87,12 @@ sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& stateme
       if (options.sink != nullptr) SQL_RETURN_IF_ERROR(options.sink(row));
     }
   };
-  const catalog::Oid outer_role = role_oid_;
-  if (options.role != 0) role_oid_ = options.role;
+  const catalog::Oid outer_role = nested_role_;
+  if (options.role != 0) nested_role_ = options.role;
   ++nesting_;
   SqlStatus status = run();
   --nesting_;
-  role_oid_ = outer_role;
+  nested_role_ = outer_role;
   if (!status.ok()) return status;
   result.plan = portal.plan;
   if (portal.plan->command != planner::CommandKind::kSelect) {
@@ -99,7 +105,7 @@ sql::SqlResult<planner::PlanRef> Session::PlanNested(const parser::Statement& st
                                                      std::string_view text) {
   SQL_ASSIGN_OR_RETURN(const QueryPtr query, BorrowedQuery(statement, text));
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
-  return PlanFor(query.get(), snapshot, settings_.search_path());
+  return PlanFor(query.get(), snapshot, ScopeFor(*snapshot));
 }
 
 }  // namespace borealis::session

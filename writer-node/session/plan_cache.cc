@@ -12,18 +12,90 @@ namespace {
 constexpr size_t kTextBytesMax = 16 * 1024;
 
 std::string CacheKey(std::string_view text, const std::vector<uint32_t>& types,
-                     const std::vector<std::string>& search_path) {
+                     const PlanScope& scope) {
   std::string key;
   key.reserve(text.size() + 64);
   PutVarint(&key, types.size());
   for (uint32_t type : types) PutVarint(&key, type);
-  PutVarint(&key, search_path.size());
-  for (const std::string& schema : search_path) PutString(&key, schema);
+  PutVarint(&key, scope.database);
+  PutVarint(&key, scope.role);
+  PutString(&key, scope.temp_schema);
+  PutVarint(&key, scope.search_path.size());
+  for (const std::string& schema : scope.search_path) PutString(&key, schema);
   key += text;
   return key;
 }
 
+std::vector<catalog::StatisticsPtr> StatisticsOf(const planner::Plan& plan,
+                                                 const catalog::CatalogSnapshot& catalog) {
+  std::vector<catalog::StatisticsPtr> statistics;
+  statistics.reserve(plan.dependencies.size());
+  for (const catalog::TablePtr& table : plan.dependencies)
+    statistics.push_back(catalog.FindStatistics(table->id));
+  return statistics;
+}
+
+// Types contain one another, so any change of an enum or a domain counts.
+bool TypesStand(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog) {
+  if (plan.types_catalog == nullptr) return true;
+  const catalog::CatalogSnapshot& old = *plan.types_catalog;
+  const auto same = [](const auto& a, const auto& b) { return a == b || (a && b && *a == *b); };
+  for (const auto& [oid, type] : old.types()) {
+    if (!same(type, catalog.FindTypeByOid(oid))) return false;
+  }
+  return std::ranges::all_of(plan.types, [&](sql::TypeOid oid) {
+    return same(old.FindTableByRowType(oid), catalog.FindTableByRowType(oid));
+  });
+}
+
 }  // namespace
+
+binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const PlanScope& scope,
+                                    std::string_view text) {
+  binder::BindOptions options;
+  options.catalog = catalog;
+  options.search_path = scope.search_path;
+  options.role = scope.role;
+  options.temp_schema = scope.temp_schema;
+  options.text = text;
+  return options;
+}
+
+QueryPtr MakeQuery(const SharedText& text, std::shared_ptr<const parser::Statement> statement,
+                   const std::vector<uint32_t>& given_types) {
+  auto query = std::make_shared<Query>();
+  query->text = text;
+  query->given_types = given_types;
+  query->statement = std::move(statement);
+  if (query->statement == nullptr) return query;
+  std::shared_ptr<const parser::Statement> inner;
+  if (query->statement->kind == parser::StatementKind::kDeclareCursor) {
+    inner = static_cast<const parser::DeclareCursorStmt&>(*query->statement).select;
+  } else if (query->statement->kind == parser::StatementKind::kExplain) {
+    inner = static_cast<const parser::ExplainStmt&>(*query->statement).statement;
+  }
+  if (inner != nullptr && IsPlanned(*inner)) query->inner = MakeQuery(text, inner, given_types);
+  return query;
+}
+
+QueryPtr* PlannedPart(QueryPtr* query) {
+  if ((*query)->inner != nullptr) return &(*query)->inner;
+  return (*query)->statement != nullptr && IsPlanned(*(*query)->statement) ? query : nullptr;
+}
+
+bool HasShadowedTable(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog,
+                      const PlanScope& scope) {
+  return std::ranges::any_of(plan.dependencies, [&](const catalog::TablePtr& table) {
+    if (table->schema == scope.temp_schema) return false;
+    if (!scope.temp_schema.empty() && catalog.RelationExists(scope.temp_schema, table->name))
+      return true;
+    const auto own = std::ranges::find(scope.search_path, table->schema);
+    return own != scope.search_path.end() &&
+           std::any_of(scope.search_path.begin(), own, [&](const std::string& schema) {
+             return catalog.RelationExists(schema, table->name);
+           });
+  });
+}
 
 bool IsPlanned(const parser::Statement& statement) {
   using parser::StatementKind;
@@ -42,7 +114,7 @@ bool PlanStands(const planner::Plan& plan, const catalog::CatalogSnapshot& catal
   };
   if (plan.changed && catalog.ForeignKeysTo(plan.changed).size() != plan.inbound) return false;
   return std::all_of(plan.dependencies.begin(), plan.dependencies.end(), same_table) &&
-         std::all_of(plan.names.begin(), plan.names.end(), same_name);
+         std::all_of(plan.names.begin(), plan.names.end(), same_name) && TypesStand(plan, catalog);
 }
 
 std::vector<uint32_t> ResultTypes(const planner::Plan& plan) {
@@ -52,24 +124,24 @@ std::vector<uint32_t> ResultTypes(const planner::Plan& plan) {
 }
 
 sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPtr& catalog,
-                                         const std::vector<std::string>& search_path) {
-  const bool same_path = query->planned_path == search_path;
-  if (query->plan != nullptr && same_path &&
-      (query->planned_for == catalog->number() || PlanStands(*query->plan, *catalog))) {
+                                         const PlanScope& scope) {
+  const auto stands = [&] {
+    return PlanStands(*query->plan, *catalog) && !HasShadowedTable(*query->plan, *catalog, scope) &&
+           query->planned_statistics == StatisticsOf(*query->plan, *catalog);
+  };
+  if (query->plan != nullptr && query->planned_scope == scope &&
+      (query->planned_for == catalog->number() || stands())) {
     query->planned_for = catalog->number();
     return query->plan;
   }
-  binder::BindOptions options;
-  options.catalog = catalog;
-  options.search_path = search_path;
+  binder::BindOptions options = MakeBindOptions(catalog, scope, query->text);
   options.param_types = query->given_types;
-  options.text = query->text;
   SQL_ASSIGN_OR_RETURN(auto bound, binder::Bind(*query->statement, options));
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound)));
-  query->uses_virtual = plan->reads_virtual_tables;
   query->plan = plan;
   query->planned_for = catalog->number();
-  query->planned_path = search_path;
+  query->planned_scope = scope;
+  query->planned_statistics = StatisticsOf(*plan, *catalog);
   return plan;
 }
 
@@ -83,24 +155,21 @@ std::vector<uint32_t> ParamTypes(const planner::Plan& plan) {
 sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
                                                const std::vector<uint32_t>& param_types,
                                                const catalog::SnapshotPtr& catalog,
-                                               const std::vector<std::string>& search_path) {
-  auto plan = PlanFor(query->get(), catalog, search_path);
+                                               const PlanScope& scope) {
+  auto plan = PlanFor(query->get(), catalog, scope);
   // What is wrong may be just what was inferred.
   if (plan.ok() ? ParamTypes(**plan) == param_types : (*query)->given_types == param_types) {
     return plan;
   }
-  auto own = std::make_shared<Query>();
-  own->text = (*query)->text;
-  own->statement = (*query)->statement;
-  own->given_types = param_types;
-  plan = PlanFor(own.get(), catalog, search_path);
+  QueryPtr own = MakeQuery((*query)->text, (*query)->statement, param_types);
+  plan = PlanFor(own.get(), catalog, scope);
   if (plan.ok()) *query = std::move(own);
   return plan;
 }
 
 sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vector<uint32_t>& types,
-                                          const std::vector<std::string>& search_path) {
-  std::string key = CacheKey(text, types, search_path);
+                                          const PlanScope& scope) {
+  std::string key = CacheKey(text, types, scope);
   if (auto it = entries_.find(key); it != entries_.end()) {
     ++hits_;
     recent_.splice(recent_.begin(), recent_, it->second);
@@ -111,10 +180,8 @@ sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vect
   if (statements.size() > 1) {
     return sql::SqlStatus("42601", "cannot insert multiple commands into a prepared statement");
   }
-  auto query = std::make_shared<Query>();
-  query->text = text;
-  query->given_types = types;
-  if (!statements.empty()) query->statement = std::move(statements[0].statement);
+  QueryPtr query =
+      MakeQuery(text, statements.empty() ? nullptr : std::move(statements[0].statement), types);
   if (query->statement == nullptr || !IsPlanned(*query->statement) || text.size() > kTextBytesMax) {
     return query;
   }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/sql/error.h"
+#include "writer-node/binder/binder.h"
 #include "writer-node/catalog/snapshot.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/planner/plan.h"
@@ -34,6 +35,17 @@ class SharedText {
   std::shared_ptr<const std::string> text_;
 };
 
+// What the names in a statement mean depends on this, beside the catalog.
+struct PlanScope {
+  catalog::Oid database = catalog::kDefaultDatabaseOid;
+  catalog::Oid role = catalog::kBootstrapRoleOid;
+  std::vector<std::string> search_path = {"public"};  // the schemas that the role may use
+  std::string temp_schema = {};                       // empty: the session has none
+  friend bool operator==(const PlanScope&, const PlanScope&) = default;
+};
+binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const PlanScope& scope,
+                                    std::string_view text);
+
 struct Query {
   SharedText text;                                     // what was given to Parse, for positions
   std::shared_ptr<const parser::Statement> statement;  // null: an empty query
@@ -42,20 +54,31 @@ struct Query {
   // SELECT, INSERT, UPDATE, DELETE only.
   planner::PlanRef plan;
   uint64_t planned_for = 0;  // number of the newest catalog that the plan is known to stand for
-  std::vector<std::string> planned_path;
-  bool uses_virtual = false;  // reads pg_catalog or information_schema
+  PlanScope planned_scope;
+  std::vector<catalog::StatisticsPtr> planned_statistics;  // of the plan's dependencies
+
+  std::shared_ptr<Query> inner;  // of DECLARE and EXPLAIN: the statement that is planned
 };
 using QueryPtr = std::shared_ptr<Query>;
 
-// SELECT, INSERT, UPDATE, DELETE: what is bound, planned and executed.
+QueryPtr MakeQuery(const SharedText& text, std::shared_ptr<const parser::Statement> statement,
+                   const std::vector<uint32_t>& given_types = {});
+// Returns the query itself or its inner one, whichever is planned; null if neither is.
+QueryPtr* PlannedPart(QueryPtr* query);
+
+// SELECT, INSERT, UPDATE, DELETE, MERGE: what is bound, planned and executed.
 bool IsPlanned(const parser::Statement& statement);
 // Every table that the plan was made for is there, defined alike, and every name means the same.
 bool PlanStands(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog);
+// Returns whether a table that the plan uses has a namesake earlier in the search path. The plan
+// may have been made before that one was there.
+bool HasShadowedTable(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog,
+                      const PlanScope& scope);
 // Of the columns that the client sees.
 std::vector<uint32_t> ResultTypes(const planner::Plan& plan);
 // Makes or revalidates query->plan for the catalog and path. Errors of binding.
 sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPtr& catalog,
-                                         const std::vector<std::string>& search_path);
+                                         const PlanScope& scope);
 // Of $1...
 std::vector<uint32_t> ParamTypes(const planner::Plan& plan);
 // The same for parameters whose types are settled. Where this catalog would infer others, *query
@@ -63,14 +86,14 @@ std::vector<uint32_t> ParamTypes(const planner::Plan& plan);
 sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
                                                const std::vector<uint32_t>& param_types,
                                                const catalog::SnapshotPtr& catalog,
-                                               const std::vector<std::string>& search_path);
+                                               const PlanScope& scope);
 
 class PlanCache {
  public:
   explicit PlanCache(size_t entries_max) : entries_max_(entries_max) {}
   // A Query of one statement (42601 for several), parsed now or before.
   sql::SqlResult<QueryPtr> Parse(std::string_view text, const std::vector<uint32_t>& types,
-                                 const std::vector<std::string>& search_path);
+                                 const PlanScope& scope);
   size_t size() const { return entries_.size(); }
   uint64_t hits() const { return hits_; }
   uint64_t misses() const { return misses_; }

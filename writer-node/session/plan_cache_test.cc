@@ -8,7 +8,7 @@ namespace borealis::session {
 namespace {
 
 TEST(PlanCache, KeepsPlansAndNoCatalogs) {
-  const std::vector<std::string> path{"public"};
+  const PlanScope path;
   binder::TestCatalog tables;
   ASSERT_EQ(tables.Run("CREATE TABLE t (a int PRIMARY KEY)"), "");
   PlanCache cache(10);

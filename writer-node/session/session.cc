@@ -1,5 +1,7 @@
 #include "writer-node/session/session.h"
 
+#include "writer-node/executor/deferred.h"
+#include "writer-node/session/client_text.h"
 #include "writer-node/session/errors.h"
 
 namespace borealis::session {
@@ -9,6 +11,28 @@ constexpr env::Duration kLastWordsTimeout = std::chrono::seconds(2);
 constexpr std::string_view kTerminated = "terminating connection due to administrator command";
 
 }  // namespace
+
+class Session::CommitHooks final : public TransactionHooks {
+ public:
+  explicit CommitHooks(Session* session) : session_(session) {}
+
+  sql::SqlStatus BeforeCommit() override {
+    if (!executor::HasDeferredChecks(session_->block_.txn())) return {};
+    return executor::CheckDeferredConstraints(
+        session_->MakeExecContext(session_->StatementCatalog(), nullptr, false));
+  }
+
+  // A cursor WITH HOLD outlives its transaction only if that commits.
+  void AfterTransaction(bool committed) override {
+    std::erase_if(session_->portals_, [committed](const auto& entry) {
+      return entry.second.hold && !entry.second.committed && !committed;
+    });
+    for (auto& [name, portal] : session_->portals_) portal.committed = portal.hold;
+  }
+
+ private:
+  Session* const session_;
+};
 
 Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, int32_t pid,
                  int32_t secret)
@@ -25,6 +49,9 @@ Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, i
       state_changed_(session_started_),
       cancel_event_(*manager->services().loop) {
   virtual_tables_.session = this;
+  block_.AddHooks(typeid(CommitHooks), std::make_unique<CommitHooks>(this));
+  virtual_tables_.prepared = [this] { return PreparedRows(); };
+  virtual_tables_.cursors = [this] { return CursorRows(); };
   virtual_tables_.settings = [this] { return settings_.Describe(); };
   virtual_tables_.activity = [this] { return VisibleActivity(); };
 }
@@ -157,7 +184,7 @@ bool Session::HandleMessage(const pgwire::Message& message) {
 
 void Session::ReportSettings() {
   for (const auto& [name, value] : settings_.TakeChanges()) {
-    connection_.out().ParameterStatus(name, value);
+    connection_.out().ParameterStatus(name, ToClientLossy(settings_.client_encoding(), value));
   }
 }
 
@@ -176,7 +203,8 @@ void Session::ReportError(const SqlStatus& status) {
   }
   const bool fatal = cancel_ == CancelReason::kTerminate;
   connection_.out().Error(
-      ToFields(status, fatal ? pgwire::Severity::kFatal : pgwire::Severity::kError));
+      ToClient(settings_.client_encoding(),
+               ToFields(status, fatal ? pgwire::Severity::kFatal : pgwire::Severity::kError)));
   if (fatal) closed_ = true;
 }
 
@@ -199,7 +227,8 @@ void Session::Notify(sql::NoticeLevel level, const sql::SqlError& notice) {
       severity = pgwire::Severity::kWarning;
       break;
   }
-  connection_.out().Notice(ToFields(SqlStatus(notice), severity));
+  connection_.out().Notice(
+      ToClient(settings_.client_encoding(), ToFields(SqlStatus(notice), severity)));
 }
 
 void Session::SendFatal(std::string sqlstate, std::string message) {

@@ -1,9 +1,7 @@
 // One client's session: a fiber that reads messages, runs statements and answers.
 // docs/design/sessions.md.
 //
-// Its parts stand in several files: session.cc (the loop), login.cc, simple_query.cc,
-// extended_query.cc, statements.cc (running one statement, retries), planned.cc (queries and DML),
-// utility.cc, ddl.cc, copy.cc, cursors.cc and context.cc (what SQL functions ask of the session).
+// Each section of the class below names the file that implements it.
 #pragma once
 
 #include <deque>
@@ -21,6 +19,7 @@
 #include "writer-node/executor/executor.h"
 #include "writer-node/pgwire/connection.h"
 #include "writer-node/session/advisory_locks.h"
+#include "writer-node/session/cursor_position.h"
 #include "writer-node/session/plan_cache.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/settings.h"
@@ -33,6 +32,7 @@ namespace borealis::session {
 struct Prepared {
   QueryPtr query;
   bool from_sql = false;
+  int64_t created = 0;  // a timestamptz
   // Of $1.., given or settled by its first plan: values are read as these whatever the catalog says
   // later.
   std::vector<uint32_t> param_types;
@@ -55,7 +55,11 @@ struct Portal {
   std::vector<planner::OutputColumn> columns;
   bool started = false;
   bool done = false;
-  bool cursor = false;  // DECLARE
+  bool cursor = false;      // DECLARE
+  bool hold = false;        // WITH HOLD: all its rows are in `kept`
+  bool committed = false;   // WITH HOLD, and its transaction has committed
+  CursorPosition position;  // of FETCH and MOVE
+  int64_t created = 0;      // a timestamptz
   // Of the transaction when this portal was made, or when it started. While it streams there is no
   // newer one: SAVEPOINT takes all rows into `kept`. So one that outlives an error or ROLLBACK TO
   // reads nothing any more through what is undone.
@@ -82,12 +86,16 @@ class Session final : private sql::SessionContext, private StatementContext {
   void Terminate();        // end with 57P01 now
   int32_t secret() const { return secret_; }
   bool logged_in() const { return slot_taken_; }
-  catalog::ActivityRow Activity();  // requires logged_in()
 
  private:
   using SqlStatus = sql::SqlStatus;
   template <typename T>
   using SqlResult = sql::SqlResult<T>;
+
+  class CommitHooks;  // session.cc
+
+  static constexpr size_t kPreparedMax = 10000;
+  static constexpr size_t kPortalsMax = 1000;
 
   enum class CancelReason : uint8_t { kNone, kUser, kTimeout, kTerminate };
   // What became of one statement.
@@ -102,12 +110,44 @@ class Session final : private sql::SessionContext, private StatementContext {
   bool Login();
   bool ReadStartup(pgwire::StartupPacket* packet);
   bool StartTls();
-  bool Authenticate(const std::string& user, catalog::RolePtr* role);
-  bool ApplyStartupParameters(const pgwire::StartupPacket& packet);
+  bool Authenticate(const std::string& user, const catalog::RolePtr& role);
   catalog::SnapshotPtr CatalogForLogin();
   Result<ByteView> ReadSasl();
   bool Refuse(std::string sqlstate, std::string message);
-  void Greet();
+  bool Refuse(const SqlStatus& status);
+
+  // ---- startup.cc
+  SqlStatus EnterDatabase(const catalog::CatalogSnapshot& snapshot,
+                          const catalog::RoleDescriptor& role);
+  SqlStatus ApplyFirstSettings(const catalog::CatalogSnapshot& snapshot,
+                               const catalog::RoleDescriptor& role,
+                               const pgwire::StartupPacket& packet);
+
+  // ---- identity.cc
+  catalog::Oid current_role() override;
+  catalog::Oid session_role() override;
+  std::string CurrentUser() override;
+  std::string SessionUser() override;
+  SqlResult<catalog::SnapshotPtr> CatalogForRoles();
+  SqlStatus SetRole(const std::string& name, bool local);
+  // No name stands for the role that logged in.
+  SqlStatus SetSessionAuthorization(const std::optional<std::string>& name, bool local);
+  // The result is valid until the next call.
+  const PlanScope& ScopeFor(const catalog::CatalogSnapshot& snapshot);
+  std::vector<std::string> SearchPath(bool with_implicit) override;
+  SqlStatus CheckPrivileges(const planner::Plan& plan,
+                            const catalog::CatalogSnapshot& snapshot) override;
+
+  // ---- other_sessions.cc
+  SqlStatus CheckMaySignal(const Session& target, bool terminate);
+  // Returns false if `gone` is still false after the limit.
+  SqlResult<bool> AwaitSessions(const std::function<bool()>& gone, env::Duration limit);
+  SqlResult<bool> SignalBackend(int32_t pid, bool terminate, int64_t timeout_ms) override;
+  SqlStatus RequireNoSessionsIn(const catalog::DatabaseDescriptor& database,
+                                bool terminate) override;
+  catalog::ActivityRow Activity();
+  // Of other roles' sessions, a role without pg_read_all_stats sees only that they are there.
+  std::vector<catalog::ActivityRow> VisibleActivity();
 
   // ---- session.cc
   void Serve();
@@ -123,10 +163,18 @@ class Session final : private sql::SessionContext, private StatementContext {
   void ProtocolError(const std::string& message);
   // The session ends before it reads on.
   bool Ending() const;
+  static int64_t SqlMicros(env::WallTime time) {
+    return time.time_since_epoch().count() - sql::kPostgresEpochMicros;
+  }
   static TransactionBlock::State IdleState() { return TransactionBlock::State::kIdle; }
 
   // ---- simple_query.cc
   void SimpleQuery(std::string_view text);
+  // Runs one statement of it and answers. Returns false after an error.
+  bool RunSimpleStatement(Portal* portal, bool last);
+  SqlStatus DescribeSimpleStatement(Portal* portal, bool auto_commit);
+  // Ends the failed statement's work, and sends its error.
+  void FailStatement(const SqlStatus& status);
 
   // ---- extended_query.cc
   void HandleExtended(const pgwire::Message& message);
@@ -137,7 +185,7 @@ class Session final : private sql::SessionContext, private StatementContext {
   SqlStatus HandleExecute(ByteView body);
   SqlStatus HandleClose(ByteView body);
   void HandleSync();
-  SqlResult<std::vector<sql::Datum>> BindParameters(const std::vector<uint32_t>& types,
+  SqlResult<std::vector<sql::Datum>> BindParameters(const std::vector<sql::Type>& types,
                                                     const pgwire::BindMessage& message);
   // Good until prepared_ changes.
   SqlResult<Prepared*> FindPrepared(std::string_view name);
@@ -173,6 +221,13 @@ class Session final : private sql::SessionContext, private StatementContext {
   SqlStatus RunPlanned(Portal* portal, int64_t limit, bool auto_commit, Outcome* outcome,
                        const RowSink& sink = nullptr);
   SqlStatus StartPlanned(Portal* portal, bool auto_commit);
+  struct PlanChoice;
+  SqlStatus UseExactCatalog(PlanChoice* choice);
+  // Returns null if the statement has to be planned again for choice->snapshot.
+  SqlResult<planner::PlanRef> PlanPortal(Portal* portal, bool auto_commit, PlanChoice* choice);
+  // Returns false, with nothing done, in the same case.
+  SqlResult<bool> StartPlan(Portal* portal, const planner::PlanRef& plan, bool auto_commit,
+                            PlanChoice* choice);
   SqlStatus CheckReadOnly(const planner::Plan& plan) const;
   executor::ExecContext MakeExecContext(const catalog::SnapshotPtr& snapshot,
                                         const std::vector<sql::Datum>* params,
@@ -181,7 +236,8 @@ class Session final : private sql::SessionContext, private StatementContext {
   // Another statement is about to run: portals that are still streaming take the rest of their rows
   // now, as they must not see it.
   SqlStatus KeepStreamingPortals(const Portal* except);
-  SqlStatus SendRow(const Portal& portal, const sql::Row& row);
+  SqlStatus SendRow(const Portal& portal, const std::vector<pgwire::Format>& formats,
+                    const sql::Row& row);
   void SendRowDescription(const std::vector<planner::OutputColumn>& columns, size_t visible,
                           const std::vector<pgwire::Format>& formats);
   sql::IoContext Io();
@@ -195,6 +251,8 @@ class Session final : private sql::SessionContext, private StatementContext {
   SqlStatus RecordCatalogRead();
   // For planning outside of any transaction: newer than everything acknowledged before.
   SqlResult<catalog::SnapshotPtr> FreshCatalog();
+  // Does the same even within a transaction.
+  SqlResult<catalog::SnapshotPtr> StrongCatalog();
   // Plans with the newest catalog, and again with a fresh one before an error is believed.
   // `param_types`: as PlanWithTypes() takes them; null while they are to be inferred.
   SqlResult<planner::PlanRef> PlanForDescribe(QueryPtr* query,
@@ -207,7 +265,6 @@ class Session final : private sql::SessionContext, private StatementContext {
   const Services& services() override { return services_; }
   const Settings& settings() override { return settings_; }
   TransactionBlock& block() override { return block_; }
-  catalog::Oid current_role() override { return role_oid_; }
   SqlResult<catalog::SnapshotPtr> BeginCatalogChange() override;
   SqlStatus RequireOwnTransaction(std::string_view command) override;
   SqlResult<NestedResult> RunNested(const parser::Statement& statement, std::string_view text,
@@ -215,28 +272,47 @@ class Session final : private sql::SessionContext, private StatementContext {
   SqlResult<planner::PlanRef> PlanNested(const parser::Statement& statement,
                                          std::string_view text) override;
 
-  // ---- utility.cc, ddl.cc, copy.cc, cursors.cc
+  // ---- utility.cc
   SqlStatus RunUtility(Portal* portal, bool auto_commit, Outcome* outcome);
+  SqlStatus DispatchUtility(Portal* portal, bool auto_commit, Outcome* outcome);
   SqlStatus RunTransactionStmt(const parser::TransactionStmt& stmt, Portal* portal,
                                Outcome* outcome);
+  // Fails with 25P01 unless a block is open or the query has several statements.
+  SqlStatus RequireBlock(std::string_view command) const;
+  void WarnOutsideBlock(std::string_view command);
+  SqlStatus RunSetConstraints(const parser::SetConstraintsStmt& stmt, Outcome* outcome);
+  SqlStatus RunExplain(const parser::ExplainStmt& stmt, Portal* portal, bool auto_commit,
+                       Outcome* outcome);
+  // Returns a portal for the statement inside DECLARE or EXPLAIN, with the outer one's parameters.
+  static Portal InnerPortal(const Portal& outer);
+
+  // ---- set_and_show.cc
   SqlStatus RunSet(const parser::SetStmt& stmt, Outcome* outcome);
-  SqlStatus RunSetValue(const parser::SetStmt& stmt);
+  // No text resets the setting.
+  SqlStatus ChangeSetting(std::string_view name, const std::optional<std::string>& text,
+                          bool local);
   SqlStatus RunShow(const parser::ShowStmt& stmt, Portal* portal, Outcome* outcome);
+  SqlStatus RunDiscard(const parser::DiscardStmt& stmt, Outcome* outcome);
+
+  // ---- prepared.cc
   SqlStatus RunPrepare(const parser::PrepareStmt& stmt, const Query& query, Outcome* outcome);
   SqlStatus RunExecute(const parser::ExecuteStmt& stmt, Portal* portal, bool auto_commit,
-                       Outcome* outcome, const RowSink& sink = nullptr);
+                       Outcome* outcome);
   // Only what is planned: EXECUTE of an EXECUTE could name itself.
   SqlResult<Prepared*> FindForExecute(std::string_view name);
   SqlResult<Portal> PortalForExecute(const parser::ExecuteStmt& stmt, std::string_view text);
   SqlStatus RunDeallocate(const parser::DeallocateStmt& stmt, Outcome* outcome);
-  SqlStatus RunDiscard(const parser::DiscardStmt& stmt, Outcome* outcome);
-  SqlStatus RunExplain(const parser::ExplainStmt& stmt, Portal* portal, bool auto_commit,
+  std::vector<catalog::PreparedRow> PreparedRows() const;
+
+  // ---- cursors.cc
+  SqlStatus RunDeclare(const parser::DeclareCursorStmt& stmt, const Portal& portal,
                        Outcome* outcome);
-  SqlStatus RunVacuum(const parser::VacuumStmt& stmt, Outcome* outcome);
-  SqlStatus RunDeclare(const parser::DeclareCursorStmt& stmt, const Query& query, Outcome* outcome);
   SqlStatus RunFetch(const parser::FetchStmt& stmt, Portal* portal, Outcome* outcome);
   SqlStatus RunCloseCursor(const parser::CloseCursorStmt& stmt, Outcome* outcome);
   SqlResult<Portal*> FindCursor(const std::string& name);
+  std::vector<catalog::CursorRow> CursorRows() const;
+
+  // ---- ddl.cc, copy.cc
   SqlStatus RunDdl(const Query& query, Outcome* outcome);
   SqlStatus ApplyDdl(const binder::BoundDdl& bound);
   SqlStatus AddColumn(const binder::RelationRef& table, const binder::AlterAddColumn& add,
@@ -252,20 +328,21 @@ class Session final : private sql::SessionContext, private StatementContext {
   SqlStatus CheckMayPutRole(const catalog::CatalogSnapshot& catalog,
                             const parser::RoleOptions& options, const catalog::RoleDescriptor* old);
   SqlStatus RunCopy(const parser::CopyStmt& stmt, const Query& query, Outcome* outcome);
-  SqlStatus CopyFrom(binder::BoundCopy bound, Outcome* outcome);
-  SqlStatus CopyTo(binder::BoundCopy bound, Outcome* outcome);
-  SqlStatus ReceiveCopy(const std::function<SqlStatus(ByteView)>& data);
   // Columns of a utility statement that answers rows.
   SqlResult<bool> UtilityColumns(const Query& query, std::vector<planner::OutputColumn>* columns);
 
   // ---- context.cc: sql::SessionContext
-  std::string CurrentUser() override { return user_; }
+  bool UnicodeAware() override { return unicode_; }
+  std::string ServerAddress() override { return connection_.stream().local_address(); }
+  int64_t ServerStartTimestamp() override { return SqlMicros(manager_->started()); }
+  const sql::DateTimeSettings* DateTime() override { return &settings_.date_time(); }
+  bool ByteaEscape() override { return settings_.Text(SettingId::kByteaOutput) == "escape"; }
+  std::string ClientEncoding() override { return settings_.Text(SettingId::kClientEncoding); }
   uint32_t CurrentRoleOid() override { return current_role(); }
   std::string ClientAddress() override { return connection_.peer_address(); }
   std::string CurrentQuery() override { return last_query_; }
   bool TransactionReadOnly() override { return block_.read_only(); }
   std::string CurrentDatabase() override { return database_; }
-  std::vector<std::string> SearchPath(bool with_implicit) override;
   std::string WriterName() override;
   int32_t BackendPid() override { return pid_; }
   std::string ServerVersion() override;
@@ -278,18 +355,14 @@ class Session final : private sql::SessionContext, private StatementContext {
   void SetSeed(double seed) override;
   SqlStatus Sleep(double seconds) override;
   SqlStatus CheckCancel() override;
-  SqlResult<bool> SignalBackend(int32_t pid, bool terminate, int64_t timeout_ms) override;
   SqlResult<std::optional<std::string>> GetSetting(std::string_view name, bool missing_ok) override;
   SqlResult<std::string> SetSetting(std::string_view name, std::string_view value,
                                     bool is_local) override;
-  bool IsoIntervals() override { return settings_.Text(SettingId::kIntervalStyle) == "iso_8601"; }
   SqlResult<int64_t> NextVal(uint32_t sequence) override;
   SqlStatus WithSequence(const std::string& name, const std::function<Status()>& use);
   SqlResult<int64_t> CurrVal(uint32_t sequence) override;
   SqlResult<int64_t> LastVal() override;
   SqlStatus SetVal(uint32_t sequence, int64_t value, bool is_called) override;
-  SqlResult<std::optional<std::string>> SerialSequence(std::string_view table,
-                                                       std::string_view column) override;
   SqlResult<std::optional<int64_t>> CurrentXactId(bool assign) override;
   SqlResult<std::optional<std::string>> XactStatus(int64_t xact_id) override;
   SqlResult<bool> LockAdvisory(const sql::AdvisoryLock& lock) override;
@@ -298,20 +371,12 @@ class Session final : private sql::SessionContext, private StatementContext {
   // Runs a call that waits in a fiber of its own, until it returns or the statement is cancelled or
   // waits longer than lock_timeout.
   SqlStatus RunInterruptible(const std::function<void()>& call);
-  std::optional<std::string> RoleName(uint32_t oid) override;
-  std::optional<uint32_t> FindRole(std::string_view name) override;
-  std::optional<std::string> SchemaName(uint32_t oid) override;
-  std::optional<uint32_t> FindSchema(std::string_view name) override;
-  std::optional<std::string> DatabaseName(uint32_t oid) override;
-  std::optional<RelationName> FindRelationName(uint32_t oid) override;
-  std::optional<uint32_t> FindRelation(const std::vector<std::string>& name) override;
   sql::CatalogLookup* Catalog() override { return &lookup_; }
   SqlResult<std::pair<int64_t, bool>> SequenceState(uint32_t sequence) override;
-  SqlResult<catalog::SequencePtr> SequenceByOid(uint32_t oid);
-  // Roles that are no superusers see of others' sessions only that they are there.
-  std::vector<catalog::ActivityRow> VisibleActivity() const;
-  // By the newest catalog at hand, whatever the role was at the login.
-  bool IsSuperuser() const;
+  // Fails with 42501 unless the current role has one of the privileges.
+  SqlResult<catalog::SequencePtr> SequenceByOid(uint32_t oid, uint32_t privileges);
+  // Returns the catalog at the statement's snapshot, which it takes if need be.
+  catalog::SnapshotPtr LookupCatalog();
   // What look-ups by OID use: the catalog of the running statement.
   catalog::SnapshotPtr StatementCatalog();
 
@@ -324,10 +389,13 @@ class Session final : private sql::SessionContext, private StatementContext {
   // Constant after login.
   std::string user_;
   std::string database_;
-  uint32_t role_oid_ = 0;
+  catalog::Oid role_oid_ = 0;  // the role that logged in
+  catalog::Oid database_oid_ = 0;
+  bool unicode_ = false;
+  std::string default_role_ = "none";  // of RESET ROLE
   bool slot_taken_ = false;
 
-  binder::SnapshotLookup lookup_{this, [this] { return StatementCatalog(); }};
+  binder::SnapshotLookup lookup_{this, [this] { return LookupCatalog(); }};
   Settings settings_;
   AdvisoryLocks locks_;
   TransactionBlock block_;
@@ -336,6 +404,11 @@ class Session final : private sql::SessionContext, private StatementContext {
   std::map<uint32_t, int64_t> sequence_values_;  // currval
   std::optional<uint32_t> last_sequence_;
   Version sequences_as_of_;  // the snapshot at which epochs were compared last
+
+  // What ScopeFor() returned last, and for which catalog and search_path.
+  PlanScope scope_;
+  uint64_t scope_catalog_ = 0;
+  std::string scope_path_;
 
   // The protocol's state.
   bool ready_wanted_ = false;     // ReadyForQuery is due before the next read
@@ -351,8 +424,11 @@ class Session final : private sql::SessionContext, private StatementContext {
 
   // The running statement.
   bool running_ = false;
-  bool auto_commit_ = false;  // it is the only one of its transaction
-  int nesting_ = 0;           // of RunNested
+  bool began_transaction_ = false;            // no statement came before it in its transaction
+  bool several_statements_ = false;           // it belongs to a simple query that has others
+  int nesting_ = 0;                           // of RunNested
+  catalog::Oid nested_role_ = 0;              // NestedOptions::role
+  std::vector<catalog::Oid> written_tables_;  // it may use their identity sequences
   CancelReason cancel_ = CancelReason::kNone;
   env::FiberEvent cancel_event_;
   env::TimerId timeout_timer_ = env::TimerId::kNone;

@@ -123,12 +123,13 @@ Session* SessionManager::Find(int32_t pid) {
   return it == sessions_.end() ? nullptr : it->second;
 }
 
-std::vector<catalog::ActivityRow> SessionManager::Activity() const {
-  std::vector<catalog::ActivityRow> rows;
+std::vector<Session*> SessionManager::Select(
+    const std::function<bool(const Session&)>& matches) const {
+  std::vector<Session*> selected;
   for (const auto& [pid, session] : sessions_) {
-    if (session->logged_in()) rows.push_back(session->Activity());
+    if (session->logged_in() && matches(*session)) selected.push_back(session);
   }
-  return rows;
+  return selected;
 }
 
 void SessionManager::Drain(env::Duration limit) {

@@ -83,8 +83,8 @@ class SessionManager {
   void Cancel(int32_t pid, int32_t secret);
   // Null when there is none; good until the caller's fiber waits.
   Session* Find(int32_t pid);
-  // Of all that are logged in, by pid.
-  std::vector<catalog::ActivityRow> Activity() const;
+  // Returns the logged-in sessions that match, by pid; good until the caller's fiber waits.
+  std::vector<Session*> Select(const std::function<bool(const Session&)>& matches) const;
 
   size_t sessions() const { return logged_in_; }
   size_t connections() const { return sessions_.size(); }
@@ -97,6 +97,7 @@ class SessionManager {
   const Services& services() const { return services_; }
   const SessionOptions& options() const { return options_; }
   SessionMetrics& metrics() { return metrics_; }
+  env::WallTime started() const { return started_; }
   PlanCache& plans() { return plans_; }
   const Bytes& mock_secret() const { return mock_secret_; }
 
@@ -106,6 +107,7 @@ class SessionManager {
 
   const Services services_;
   const SessionOptions options_;
+  const env::WallTime started_ = services_.loop->clock().Wall();
   SessionMetrics metrics_;
   PlanCache plans_;
   Bytes mock_secret_;

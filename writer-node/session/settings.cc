@@ -1,10 +1,8 @@
 #include "writer-node/session/settings.h"
 
-#include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
-#include <cmath>
+#include <cstdio>
 #include <cstdlib>
 
 #include "common/base/check.h"
@@ -15,533 +13,272 @@ namespace {
 using sql::SqlResult;
 using sql::SqlStatus;
 
-std::string Lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
-}
-
-// Position in SettingDefinitions(); npos when there is none.
-size_t FindSetting(std::string_view name) {
-  const auto& all = SettingDefinitions();
-  const std::string lower = Lower(name);
-  auto it = std::lower_bound(all.begin(), all.end(), lower,
-                             [](const auto& d, const auto& n) { return Lower(d.name) < n; });
-  if (it == all.end() || Lower(it->name) != lower) return static_cast<size_t>(-1);
-  return static_cast<size_t>(it - all.begin());
-}
+constexpr size_t kCustomSettingsMax = 1000;
+constexpr size_t kCustomNameBytesMax = 255;
 
 size_t PositionOf(SettingId id) {
-  static const auto* positions = [] {
-    auto* p = new std::array<size_t, static_cast<size_t>(SettingId::kOther)>{};
+  static const auto positions = [] {
+    std::array<size_t, static_cast<size_t>(SettingId::kOther)> made{};
     const auto& all = SettingDefinitions();
     for (size_t i = 0; i < all.size(); ++i) {
-      if (all[i].id != SettingId::kOther) (*p)[static_cast<size_t>(all[i].id)] = i;
+      if (all[i].id != SettingId::kOther) made[static_cast<size_t>(all[i].id)] = i;
     }
-    return p;
+    return made;
   }();
   BOREALIS_CHECK(id != SettingId::kOther);
-  return (*positions)[static_cast<size_t>(id)];
+  return positions[static_cast<size_t>(id)];
 }
 
-SqlStatus Unknown(std::string_view name) {
+SqlStatus UnknownSetting(std::string_view name) {
   return {"42704", "unrecognized configuration parameter \"" + std::string(name) + "\""};
 }
 
-SqlStatus Invalid(const SettingDefinition& d, std::string_view value) {
-  return {"22023", "invalid value for parameter \"" + std::string(d.name) + "\": \"" +
-                       std::string(value) + "\""};
-}
-
-// "on", "tru", "0": unique prefixes as PostgreSQL's parse_bool takes them.
-std::optional<bool> ParseBool(std::string_view text) {
-  const std::string v = Lower(text);
-  if (v.empty()) return std::nullopt;
-  auto prefix_of = [&v](std::string_view word, size_t least) {
-    return v.size() >= least && word.starts_with(v);
-  };
-  if (prefix_of("true", 1) || prefix_of("yes", 1) || v == "on" || v == "1") return true;
-  if (prefix_of("false", 1) || prefix_of("no", 1) || prefix_of("off", 2) || v == "0") return false;
-  return std::nullopt;
-}
-
-struct UnitName {
-  std::string_view name;
-  double factor;
-};
-constexpr UnitName kTimeUnits[] = {{"d", 86400000.0}, {"h", 3600000.0}, {"min", 60000.0},
-                                   {"s", 1000.0},     {"ms", 1.0},      {"us", 0.001}};
-constexpr UnitName kMemoryUnits[] = {{"TB", 1024.0 * 1024 * 1024},
-                                     {"GB", 1024.0 * 1024},
-                                     {"MB", 1024.0},
-                                     {"kB", 1.0},
-                                     {"B", 1.0 / 1024}};
-
-std::string_view Trim(std::string_view s) {
-  while (!s.empty() && std::isspace(static_cast<unsigned char>(s.front()))) s.remove_prefix(1);
-  while (!s.empty() && std::isspace(static_cast<unsigned char>(s.back()))) s.remove_suffix(1);
-  return s;
-}
-
-// "10s" -> 10000 for milliseconds. None when it is no number or the unit is unknown.
-std::optional<double> ParseNumber(const SettingDefinition& d, std::string_view text) {
-  text = Trim(text);
-  std::string buffer(text);
-  char* end = nullptr;
-  const double number = std::strtod(buffer.c_str(), &end);
-  if (end == buffer.c_str() || !std::isfinite(number)) return std::nullopt;
-  std::string_view unit = Trim(std::string_view(end));
-  if (unit.empty()) return number;
-  auto scaled = [&](const auto& units) -> std::optional<double> {
-    for (const UnitName& u : units) {
-      if (u.name == unit) return number * u.factor;
-    }
-    return std::nullopt;
-  };
-  if (d.unit == SettingUnit::kMilliseconds) return scaled(kTimeUnits);
-  if (d.unit == SettingUnit::kKilobytes) return scaled(kMemoryUnits);
-  return std::nullopt;
-}
-
-SqlResult<std::string> CheckNumber(const SettingDefinition& d, std::string_view text) {
-  std::optional<double> number = ParseNumber(d, text);
-  if (!number) {
-    SqlStatus status = Invalid(d, text);
-    if (d.unit == SettingUnit::kMilliseconds) {
-      status.set_hint(
-          "Valid units for this parameter are \"us\", \"ms\", \"s\", \"min\", \"h\", and \"d\".");
-    } else if (d.unit == SettingUnit::kKilobytes) {
-      status.set_hint(
-          "Valid units for this parameter are \"B\", \"kB\", \"MB\", \"GB\", and \"TB\".");
-    }
-    return status;
-  }
-  const double rounded = std::round(*number);
-  auto shown = [](double v) { return std::to_string(static_cast<int64_t>(v)); };
-  if (rounded < d.min || rounded > d.max) {
-    const std::string unit = d.unit == SettingUnit::kMilliseconds ? " ms"
-                             : d.unit == SettingUnit::kKilobytes  ? " kB"
-                                                                  : "";
-    const std::string value = std::abs(rounded) < 1e15 ? shown(rounded) : std::string(text);
-    return SqlStatus("22023", value + unit + " is outside the valid range for parameter \"" +
-                                  std::string(d.name) + "\" (" + shown(d.min) + unit + " .. " +
-                                  shown(d.max) + unit + ")");
-  }
-  return shown(rounded);
-}
-
-SqlResult<std::string> CheckChoice(const SettingDefinition& d, std::string_view text) {
-  std::string lower = Lower(text);
-  if (d.name == "client_encoding") {
-    // The names that PostgreSQL takes for UTF8: case and punctuation do not count.
-    std::erase_if(lower, [](unsigned char c) { return !std::isalnum(c); });
-    if (lower == "unicode") lower = "utf8";
-    if (lower == "utf8") return std::string("UTF8");
-    return sql::FeatureNotSupported("client_encoding \"" + std::string(text) + "\"")
-        .WithHint("Only UTF8 is supported.");
-  }
-  if (d.choices.size() <= 2 && (d.choices[0] == "on")) {
-    if (std::optional<bool> b = ParseBool(text)) lower = *b ? "on" : "off";
-  }
-  if (d.name == "synchronous_commit" && ParseBool(text)) lower = *ParseBool(text) ? "on" : "off";
-  for (std::string_view choice : d.choices) {
-    if (Lower(choice) == lower) return std::string(choice);
-  }
-  const bool style_not_there =
-      d.id == SettingId::kIntervalStyle && (lower == "sql_standard" || lower == "postgres_verbose");
-  if (d.choices.size() == 1 || style_not_there) {
-    return sql::FeatureNotSupported(std::string(d.name) + " = " + std::string(text));
-  }
-  std::string list;
-  for (std::string_view choice : d.choices)
-    list += (list.empty() ? "" : ", ") + std::string(choice);
-  return Invalid(d, text).WithHint("Available values: " + list + ".");
-}
-
-// Only ISO is there; the order of day and month does not matter to it beyond input, which is MDY.
-SqlResult<std::string> CheckDateStyle(const SettingDefinition& d, std::string_view text) {
-  std::string lower = Lower(text);
-  std::replace(lower.begin(), lower.end(), ',', ' ');
-  size_t at = 0;
-  while (at < lower.size()) {
-    size_t end = std::min(lower.find(' ', at), lower.size());
-    std::string word = lower.substr(at, end - at);
-    at = end + 1;
-    if (word.empty() || word == "iso" || word == "mdy" || word == "us" || word == "default" ||
-        word == "noneuro" || word == "noneuropean") {
-      continue;
-    }
-    for (std::string_view known : {"sql", "postgres", "german", "dmy", "ymd", "euro", "european"}) {
-      if (word == known) return sql::FeatureNotSupported("DateStyle \"" + std::string(text) + "\"");
-    }
-    return Invalid(d, text);
-  }
-  return std::string("ISO, MDY");
-}
-
-SqlResult<std::string> CheckTimeZone(const SettingDefinition& d, std::string_view text) {
-  const std::string lower = Lower(text);
-  for (std::string_view utc : {"utc", "gmt", "etc/utc", "etc/gmt", "zulu", "etc/zulu", "uct", "z",
-                               "etc/uct", "universal", "default", "0", "+00", "+00:00", "gmt0"}) {
-    if (lower == utc) return std::string("UTC");
-  }
-  return sql::FeatureNotSupported("time zone \"" + std::string(text) + "\"")
-      .WithHint("Only UTC is supported.");
-}
-
-bool IsValidNames(std::string_view text) {
-  return SplitNames(text).has_value();
-}
-
-SqlResult<std::string> CheckText(const SettingDefinition& d, std::string_view text) {
-  switch (d.id) {
-    case SettingId::kDateStyle:
-      return CheckDateStyle(d, text);
-    case SettingId::kTimeZone:
-      return CheckTimeZone(d, text);
-    case SettingId::kSearchPath:
-      if (!IsValidNames(text)) return Invalid(d, text).WithDetail("List syntax is invalid.");
-      return std::string(text);
-    case SettingId::kApplicationName: {
-      // As PostgreSQL does: what is not printable ASCII shows as '?', and 63 bytes are kept.
-      std::string out(text.substr(0, 63));
-      for (char& c : out) {
-        if (c < 0x20 || c > 0x7E) c = '?';
-      }
-      return out;
-    }
-    default:
-      return std::string(text);
-  }
-}
-
-// The value as it is kept, or why it is refused.
-SqlResult<std::string> Canonical(const SettingDefinition& d, std::string_view text) {
-  switch (d.type) {
-    case SettingType::kBool: {
-      std::optional<bool> v = ParseBool(text);
-      if (!v) {
-        return SqlStatus("22023",
-                         "parameter \"" + std::string(d.name) + "\" requires a Boolean value");
-      }
-      return std::string(*v ? "on" : "off");
-    }
-    case SettingType::kInt:
-    case SettingType::kReal:
-      return CheckNumber(d, text);
-    case SettingType::kEnum:
-      return CheckChoice(d, text);
-    case SettingType::kString:
-      return CheckText(d, text);
-  }
-  return Invalid(d, text);
-}
-
-// Of a placeholder such as "shop.tenant": two or more identifiers joined by dots.
-bool IsCustomName(std::string_view name) {
-  if (name.starts_with("borealis.") || name.size() > 127) return false;
-  size_t dots = 0;
+// Returns whether the name consists of identifiers that are joined by dots.
+bool IsDottedIdentifiers(std::string_view name) {
   bool start = true;
-  for (char c : name) {
-    if (c == '.') {
-      if (start) return false;
-      ++dots;
-      start = true;
-      continue;
-    }
-    const bool letter = std::isalpha(static_cast<unsigned char>(c)) || c == '_' || (c & 0x80);
-    if (!letter && (start || (!std::isdigit(static_cast<unsigned char>(c)) && c != '$')))
-      return false;
-    start = false;
+  for (const char c : name) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool letter = std::isalpha(byte) != 0 || c == '_' || byte >= 0x80;
+    if (!letter && (start || (std::isdigit(byte) == 0 && c != '$' && c != '.'))) return false;
+    start = c == '.';
   }
-  return dots >= 1 && !start;
+  return !start;
+}
+
+int64_t NumberOf(const SettingDefinition& definition, const std::string& text) {
+  if (definition.type == SettingType::kBool) return text == "on" ? 1 : 0;
+  return definition.type == SettingType::kInt ? std::strtoll(text.c_str(), nullptr, 10) : 0;
+}
+
+bool IsRoleSetting(SettingId id) {
+  return id == SettingId::kRole || id == SettingId::kSessionAuthorization;
+}
+
+std::string BoundText(const SettingDefinition& definition, double bound) {
+  char text[32];
+  std::snprintf(text, sizeof text, definition.type == SettingType::kInt ? "%.0f" : "%g", bound);
+  return text;
 }
 
 }  // namespace
 
-std::optional<std::vector<std::string>> SplitNames(std::string_view list) {
-  std::vector<std::string> names;
-  list = Trim(list);
-  if (list.empty()) return names;
-  while (true) {
-    std::string name;
-    list = Trim(list);
-    if (list.starts_with('"')) {
-      size_t i = 1;
-      for (; i < list.size(); ++i) {
-        if (list[i] != '"') {
-          name += list[i];
-        } else if (i + 1 < list.size() && list[i + 1] == '"') {
-          name += '"';
-          ++i;
-        } else {
-          break;
-        }
-      }
-      if (i >= list.size()) return std::nullopt;  // no closing quote
-      list = Trim(list.substr(i + 1));
-      if (name.empty()) return std::nullopt;
-    } else {
-      size_t end = std::min(list.find_first_of(", \t\n"), list.size());
-      name = Lower(list.substr(0, end));
-      if (name.empty() || name.find('"') != std::string::npos) return std::nullopt;
-      list = Trim(list.substr(end));
-    }
-    names.push_back(std::move(name));
-    if (list.empty()) return names;
-    if (list.front() != ',') return std::nullopt;
-    list.remove_prefix(1);
-  }
-}
-
 Settings::Settings() : values_(SettingDefinitions().size()) {
   for (size_t i = 0; i < values_.size(); ++i) {
-    Value& v = values_[i];
-    v.session = v.reset = SettingDefinitions()[i].default_text;
-    Store(i, v.reset);
+    Value& value = values_[i];
+    value.definition = &SettingDefinitions()[i];
+    value.reset.text = value.definition->default_text;
+    value.reset.number = NumberOf(*value.definition, value.reset.text);
+    value.session = value.reset;
+    Store(i, value.reset);
   }
 }
 
-void Settings::Store(size_t index, std::string text) {
-  const SettingDefinition& d = SettingDefinitions()[index];
-  Value& v = values_[index];
-  v.current = std::move(text);
-  if (d.type == SettingType::kBool) v.number = v.current == "on";
-  if (d.type == SettingType::kInt) {
-    v.number = 0;
-    std::from_chars(v.current.data(), v.current.data() + v.current.size(), v.number);
-  }
-  if (d.id == SettingId::kSearchPath) {
-    search_path_ = SplitNames(v.current).value_or(std::vector<std::string>{});
-    std::erase(search_path_, "$user");
+// Stored values are canonical, so reading them again cannot fail.
+void Settings::Store(size_t index, State state) {
+  Value& value = values_[index];
+  value.current = std::move(state);
+  if (value.definition == nullptr) return;
+  may_have_changes_ = may_have_changes_ || value.definition->report;
+  const std::string& text = value.current.text;
+  const SettingId id = value.definition->id;
+  if (id == SettingId::kSearchPath) {
+    search_path_ = SplitNames(text).value_or(std::vector<std::string>{});
+  } else if (id == SettingId::kClientEncoding) {
+    client_encoding_ = sql::FindEncoding(text);
+  } else if (id == SettingId::kTimeZone) {
+    if (auto zone = sql::ParseTimeZoneSetting(text); zone.ok()) date_time_.zone = *std::move(zone);
+  } else if (id == SettingId::kDateStyle) {
+    date_time_.date_style = *sql::ParseDateStyle(text);
+  } else if (id == SettingId::kIntervalStyle) {
+    date_time_.interval_style = *sql::ParseIntervalStyle(text);
   }
 }
 
-std::string Settings::Shown(size_t index) const {
-  const SettingDefinition& d = SettingDefinitions()[index];
-  const Value& v = values_[index];
-  auto with_unit = [&v](const auto& units) {
-    for (const UnitName& u : units) {
-      const auto factor = static_cast<int64_t>(u.factor);
-      if (factor >= 1 && v.number != 0 && v.number % factor == 0) {
-        return std::to_string(v.number / factor) + std::string(u.name);
-      }
-    }
-    return v.current;
-  };
-  if (d.unit == SettingUnit::kMilliseconds) return with_unit(kTimeUnits);
-  if (d.unit == SettingUnit::kKilobytes) return with_unit(kMemoryUnits);
-  return v.current;
+std::optional<size_t> Settings::IndexOf(std::string_view name) const {
+  if (const SettingDefinition* definition = FindSettingDefinition(name)) {
+    return static_cast<size_t>(definition - SettingDefinitions().data());
+  }
+  const auto custom = custom_.find(FoldSettingText(name));
+  if (custom == custom_.end()) return std::nullopt;
+  return custom->second;
 }
 
 SqlResult<std::string> Settings::Show(std::string_view name) const {
-  size_t index = FindSetting(name);
-  if (index != kNone) return Shown(index);
-  auto it = custom_.find(Lower(name));
-  if (it == custom_.end()) return Unknown(name);
-  return it->second.current;
+  const std::optional<size_t> index = IndexOf(name);
+  if (!index) return UnknownSetting(name);
+  const Value& value = values_[*index];
+  if (value.definition == nullptr) return value.current.text;
+  return ShownSettingValue(*value.definition, value.current.text);
 }
 
 const std::string& Settings::Text(SettingId id) const {
-  return values_[PositionOf(id)].current;
-}
-bool Settings::Bool(SettingId id) const {
-  return values_[PositionOf(id)].number != 0;
-}
-int64_t Settings::Int(SettingId id) const {
-  return values_[PositionOf(id)].number;
+  return values_[PositionOf(id)].current.text;
 }
 
-std::vector<Settings::Row> Settings::ShowAll() const {
-  std::vector<Row> out;
-  for (size_t i = 0; i < values_.size(); ++i) {
-    const SettingDefinition& d = SettingDefinitions()[i];
-    out.push_back({std::string(d.name), Shown(i), std::string(d.description)});
-  }
-  for (const auto& [name, value] : custom_) out.push_back({name, value.current, ""});
-  return out;
+int64_t Settings::Int(SettingId id) const {
+  return values_[PositionOf(id)].current.number;
 }
 
 std::vector<catalog::SettingRow> Settings::Describe() const {
   static constexpr const char* kTypes[] = {"bool", "integer", "real", "string", "enum"};
-  std::vector<catalog::SettingRow> out;
-  for (size_t i = 0; i < values_.size(); ++i) {
-    const SettingDefinition& d = SettingDefinitions()[i];
-    catalog::SettingRow& row = out.emplace_back();
+  static constexpr const char* kContexts[] = {"user", "superuser", "internal"};
+  std::vector<catalog::SettingRow> rows;
+  for (const Value& value : values_) {
+    if (value.definition == nullptr) break;
+    const SettingDefinition& d = *value.definition;
+    if (IsRoleSetting(d.id) || d.id == SettingId::kIsSuperuser) continue;
+    catalog::SettingRow& row = rows.emplace_back();
     row.name = d.name;
-    row.value = values_[i].current;
+    row.value = value.current.text;
     row.description = d.description;
     row.category = d.name.starts_with("borealis.") ? "Borealis" : "Client Connection Defaults";
-    row.context = d.context == SettingContext::kInternal ? "internal" : "user";
+    row.context = kContexts[static_cast<size_t>(d.context)];
     row.type = kTypes[static_cast<size_t>(d.type)];
     row.default_value = d.default_text;
-    row.reset_value = values_[i].reset;
-    if (d.unit == SettingUnit::kMilliseconds) row.unit = "ms";
-    if (d.unit == SettingUnit::kKilobytes) row.unit = "kB";
-    for (std::string_view choice : d.choices) row.choices.emplace_back(choice);
-    if (d.type == SettingType::kInt) {
-      row.min_value = std::to_string(static_cast<int64_t>(d.min));
-      row.max_value = std::to_string(static_cast<int64_t>(d.max));
+    row.reset_value = value.reset.text;
+    row.unit = SettingUnitName(d.unit);
+    row.choices.assign(d.choices.begin(), d.choices.end());
+    if (d.type == SettingType::kInt || d.type == SettingType::kReal) {
+      row.min_value = BoundText(d, d.min);
+      row.max_value = BoundText(d, d.max);
     }
   }
-  for (const auto& [name, value] : custom_) {
-    catalog::SettingRow& row = out.emplace_back();
-    row.name = name;
-    row.value = value.current;
-    row.category = "Customized Options";
-  }
-  return out;
+  return rows;
 }
 
-SqlStatus Settings::Change(size_t index, const std::string& text, bool local) {
-  Value& v = values_[index];
-  undo_.push_back({index, {}, v.current, v.session});
-  if (!local) v.session = text;
-  Store(index, text);
+SqlStatus Settings::CheckChangeable(std::string_view name) const {
+  const SettingDefinition* definition = FindSettingDefinition(name);
+  const std::string quoted = "\"" + std::string(name) + "\"";
+  if (definition == nullptr) {
+    const bool dotted = name.find('.') != std::string_view::npos;
+    if (!dotted || FoldSettingText(name).starts_with("borealis.")) return UnknownSetting(name);
+    if (name.size() <= kCustomNameBytesMax && IsDottedIdentifiers(name)) return {};
+    return SqlStatus("42602", "invalid configuration parameter name " + quoted)
+        .WithDetail(
+            "Custom parameter names must be two or more simple identifiers separated by dots.");
+  }
+  // Only the session can check a role, and then uses SetChecked.
+  if (definition->context == SettingContext::kInternal || IsRoleSetting(definition->id)) {
+    return {"55P02", "parameter " + quoted + " cannot be changed"};
+  }
+  if (definition->context == SettingContext::kSuperuser && !Bool(SettingId::kIsSuperuser)) {
+    return {"42501", "permission denied to set parameter " + quoted};
+  }
   return {};
 }
 
-SqlStatus Settings::ChangeCustom(const std::string& name, const std::string& text, bool local) {
-  auto it = custom_.find(name);
-  if (it == custom_.end() && custom_.size() >= 1000) {
-    return {"53000", "too many custom configuration parameters in one session"};
+SqlResult<size_t> Settings::IndexToChange(std::string_view name) {
+  SQL_RETURN_IF_ERROR(CheckChangeable(name));
+  if (const std::optional<size_t> index = IndexOf(name)) return *index;
+  if (custom_.size() >= kCustomSettingsMax) {
+    return SqlStatus("53000", "too many custom configuration parameters in one session");
   }
-  Undo undo{kNone, name, std::nullopt, std::nullopt};
-  if (it != custom_.end()) {
-    undo.current = it->second.current;
-    undo.session = it->second.session;
+  custom_[FoldSettingText(name)] = values_.size();
+  values_.emplace_back();
+  return values_.size() - 1;
+}
+
+SqlResult<Settings::State> Settings::Read(const SettingDefinition* definition,
+                                          std::string_view text) const {
+  if (definition == nullptr) return State{std::string(text), 0};
+  if (definition->id == SettingId::kDateStyle) {
+    const auto reset = sql::ParseDateStyle(values_[PositionOf(SettingId::kDateStyle)].reset.text);
+    SQL_ASSIGN_OR_RETURN(const sql::DateStyle style,
+                         sql::ParseDateStyle(text, date_time_.date_style, *reset));
+    return State{sql::DateStyleName(style), 0};
   }
-  undo_.push_back(std::move(undo));
-  Value& v = custom_[name];
-  v.current = text;
-  if (!local) v.session = text;
-  return {};
+  SQL_ASSIGN_OR_RETURN(std::string canonical, CanonicalSettingValue(*definition, text));
+  const int64_t number = NumberOf(*definition, canonical);
+  return State{std::move(canonical), number};
+}
+
+void Settings::Change(size_t index, State state, bool local) {
+  Value& value = values_[index];
+  undo_.push_back({index, value.current, value.session});
+  if (!local) value.session = state;
+  Store(index, std::move(state));
 }
 
 SqlStatus Settings::Set(std::string_view name, const std::vector<std::string>& values, bool local) {
-  const size_t index = FindSetting(name);
-  std::string text;
-  if (index != kNone && SettingDefinitions()[index].id == SettingId::kSearchPath) {
-    // Each element is a name of its own: SET search_path = 'a, b' names one odd schema.
-    for (const std::string& value : values) {
-      const bool plain = !value.empty() && std::all_of(value.begin(), value.end(), [](char c) {
-        return std::islower(static_cast<unsigned char>(c)) ||
-               std::isdigit(static_cast<unsigned char>(c)) || c == '_';
-      });
-      std::string quoted;
-      for (char c : value) quoted += c == '"' ? std::string("\"\"") : std::string(1, c);
-      if (value.empty()) continue;
-      text += (text.empty() ? "" : ", ") + (plain ? value : "\"" + quoted + "\"");
-    }
-    return Change(index, text, local);
-  }
-  for (const std::string& value : values) text += (text.empty() ? "" : ", ") + value;
-  if (index == kNone) {
-    const std::string lower = Lower(name);
-    return IsCustomName(lower) ? ChangeCustom(lower, text, local) : Unknown(name);
-  }
-  const SettingDefinition& d = SettingDefinitions()[index];
-  if (values.size() > 1 && d.id != SettingId::kDateStyle) {
-    return {"22023", "SET " + std::string(d.name) + " takes only one argument"};
-  }
-  if (d.context == SettingContext::kInternal) {
-    return {"55P02", "parameter \"" + std::string(d.name) + "\" cannot be changed"};
-  }
-  SQL_ASSIGN_OR_RETURN(std::string canonical, Canonical(d, text));
-  return Change(index, canonical, local);
+  SQL_ASSIGN_OR_RETURN(const std::string text, JoinSettingValues(name, values));
+  return SetText(name, text, local);
+}
+
+SqlStatus Settings::SetText(std::string_view name, std::string_view text, bool local) {
+  SQL_ASSIGN_OR_RETURN(const size_t index, IndexToChange(name));
+  SQL_ASSIGN_OR_RETURN(State state, Read(values_[index].definition, text));
+  Change(index, std::move(state), local);
+  return {};
+}
+
+SqlStatus Settings::Check(std::string_view name, std::string_view text) const {
+  SQL_RETURN_IF_ERROR(CheckChangeable(name));
+  return Read(FindSettingDefinition(name), text).status();
 }
 
 SqlStatus Settings::Reset(std::string_view name, bool local) {
-  const size_t index = FindSetting(name);
-  if (index == kNone) {
-    const std::string lower = Lower(name);
-    if (!custom_.contains(lower)) return IsCustomName(lower) ? SqlStatus() : Unknown(name);
-    return ChangeCustom(lower, "", local);
-  }
-  if (SettingDefinitions()[index].context == SettingContext::kInternal) {
-    return {"55P02", "parameter \"" + std::string(SettingDefinitions()[index].name) +
-                         "\" cannot be changed"};
-  }
-  return Change(index, values_[index].reset, local);
+  SQL_ASSIGN_OR_RETURN(const size_t index, IndexToChange(name));
+  Change(index, values_[index].reset, local);
+  return {};
 }
 
 void Settings::ResetAll() {
   for (size_t i = 0; i < values_.size(); ++i) {
-    const SettingDefinition& d = SettingDefinitions()[i];
-    const bool of_transaction = d.id == SettingId::kTransactionIsolation ||
-                                d.id == SettingId::kTransactionReadOnly ||
-                                d.id == SettingId::kTransactionDeferrable;
-    if (d.context == SettingContext::kUser && !of_transaction &&
-        values_[i].current != values_[i].reset) {
-      (void)Change(i, values_[i].reset, false).ok();
+    const Value& value = values_[i];
+    const SettingDefinition* d = value.definition;
+    if (d != nullptr && (d->context == SettingContext::kInternal || IsRoleSetting(d->id))) continue;
+    if (value.current.text != value.reset.text || value.session.text != value.reset.text) {
+      Change(i, value.reset, false);
     }
   }
-  for (auto& [name, value] : custom_) (void)ChangeCustom(name, "", false).ok();
 }
 
-void Settings::SetInternal(SettingId id, std::string text) {
-  const size_t index = PositionOf(id);
-  values_[index].session = values_[index].reset = text;
-  Store(index, std::move(text));
-}
-
-SqlStatus Settings::SetAtStartup(std::string_view name, const std::string& value) {
-  SQL_RETURN_IF_ERROR(Set(name, {value}, false));
-  undo_.clear();
-  const size_t index = FindSetting(name);
-  if (index != kNone) {
-    // What a packet gives for a list is the list itself.
-    if (SettingDefinitions()[index].id == SettingId::kSearchPath) {
-      if (!IsValidNames(value)) return Invalid(SettingDefinitions()[index], value);
-      Store(index, value);
-      values_[index].session = value;
-    }
-    values_[index].reset = values_[index].current;
-  }
+SqlStatus Settings::SetAtStartup(std::string_view name, std::string_view text) {
+  SQL_ASSIGN_OR_RETURN(const size_t index, IndexToChange(name));
+  SQL_ASSIGN_OR_RETURN(State state, Read(values_[index].definition, text));
+  values_[index].session = values_[index].reset = state;
+  Store(index, std::move(state));
   return {};
+}
+
+void Settings::SetInternal(SettingId id, std::string text, uint32_t role) {
+  const size_t index = PositionOf(id);
+  Value& value = values_[index];
+  const int64_t number = IsRoleSetting(id) ? role : NumberOf(*value.definition, text);
+  value.session = value.reset = State{std::move(text), number};
+  Store(index, value.reset);
+}
+
+void Settings::SetChecked(SettingId id, std::string text, uint32_t role, bool local) {
+  const size_t index = PositionOf(id);
+  const int64_t number = IsRoleSetting(id) ? role : NumberOf(*values_[index].definition, text);
+  Change(index, State{std::move(text), number}, local);
 }
 
 void Settings::RollbackTo(Mark mark) {
   BOREALIS_CHECK(mark <= undo_.size());
   while (undo_.size() > mark) {
-    Undo undo = std::move(undo_.back());
+    Undo& undo = undo_.back();
+    values_[undo.index].session = std::move(undo.session);
+    Store(undo.index, std::move(undo.current));
     undo_.pop_back();
-    if (undo.index != kNone) {
-      values_[undo.index].session = *undo.session;
-      Store(undo.index, *undo.current);
-    } else if (!undo.current) {
-      custom_.erase(undo.custom);
-    } else {
-      Value& v = custom_[undo.custom];
-      v.current = *undo.current;
-      v.session = *undo.session;
-    }
   }
 }
 
 void Settings::EndTransaction(bool committed) {
   if (!committed) return RollbackTo(0);
-  for (const Undo& undo : undo_) {
-    if (undo.index != kNone) {
-      Value& v = values_[undo.index];
-      if (v.current != v.session) Store(undo.index, v.session);
-    } else {
-      Value& v = custom_[undo.custom];
-      v.current = v.session;
-    }
-  }
+  for (const Undo& undo : undo_) Store(undo.index, values_[undo.index].session);
   undo_.clear();
 }
 
 std::vector<std::pair<std::string, std::string>> Settings::TakeChanges() {
   std::vector<std::pair<std::string, std::string>> changes;
-  for (size_t i = 0; i < values_.size(); ++i) {
-    const SettingDefinition& d = SettingDefinitions()[i];
-    Value& v = values_[i];
-    if (!d.report || v.reported == v.current) continue;
-    v.reported = v.current;
-    changes.emplace_back(d.name, Shown(i));
+  if (!std::exchange(may_have_changes_, false)) return changes;
+  for (Value& value : values_) {
+    if (value.definition == nullptr || !value.definition->report) continue;
+    if (value.reported == value.current.text) continue;
+    value.reported = value.current.text;
+    changes.emplace_back(value.definition->name, value.current.text);
   }
   return changes;
 }

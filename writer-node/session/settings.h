@@ -1,9 +1,5 @@
 // The settings of a session: SET, SHOW, RESET, set_config(), the parameters of a startup packet.
 //
-// One table (settings_table.cc) says of each its PostgreSQL name, type, unit, range, default and
-// whether clients are told of changes. docs/design/sessions.md lists those that are accepted
-// without effect, and why that is harmless.
-//
 // SET is transactional as in PostgreSQL: an aborted (sub)transaction takes it back, SET LOCAL ends
 // with its transaction.
 #pragma once
@@ -13,133 +9,97 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "common/sql/datetime/settings.h"
 #include "common/sql/error.h"
+#include "common/sql/text/encoding.h"
 #include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/session/setting_definitions.h"
 
 namespace borealis::session {
-
-// The settings that the writer itself reads. Others are found by name.
-enum class SettingId : uint8_t {
-  kApplicationName,
-  kBytesMax,
-  kClientMinMessages,
-  kDateStyle,
-  kDefaultTransactionDeferrable,
-  kDefaultTransactionIsolation,
-  kDefaultTransactionReadOnly,
-  kExtraFloatDigits,
-  kIdleInTransactionSessionTimeout,
-  kIdleSessionTimeout,
-  kIntervalStyle,
-  kIsSuperuser,
-  kLockTimeout,
-  kMaxConnections,
-  kQuorumWait,
-  kReadConsistency,
-  kRetriesMax,
-  kSearchPath,
-  kServerVersion,
-  kSessionAuthorization,
-  kStatementTimeout,
-  kTimeZone,
-  kTransactionDeferrable,
-  kTransactionIsolation,
-  kTransactionReadOnly,
-  kWriter,
-  kOther,
-};
-
-enum class SettingType : uint8_t { kBool, kInt, kReal, kString, kEnum };
-enum class SettingUnit : uint8_t { kNone, kMilliseconds, kKilobytes };
-enum class SettingContext : uint8_t {
-  kUser,      // SET
-  kInternal,  // only the server sets it: 55P02
-};
-
-struct SettingDefinition {
-  SettingId id = SettingId::kOther;
-  std::string_view name;  // as PostgreSQL spells it
-  SettingType type = SettingType::kString;
-  SettingUnit unit = SettingUnit::kNone;
-  SettingContext context = SettingContext::kUser;
-  bool report = false;  // ParameterStatus
-  std::string_view default_text;
-  double min = 0;
-  double max = 0;
-  std::vector<std::string_view> choices = {};  // kEnum; in the form that is shown
-  std::string_view description;
-};
-// Sorted by lower-case name.
-const std::vector<SettingDefinition>& SettingDefinitions();
 
 class Settings {
  public:
   Settings();
 
   // ---- values
-  // As SHOW shows it. 42704 for a name that is not known.
+  // Returns the value as SHOW displays it. Fails with 42704 for an unknown name.
   sql::SqlResult<std::string> Show(std::string_view name) const;
   const std::string& Text(SettingId id) const;
-  bool Bool(SettingId id) const;
-  int64_t Int(SettingId id) const;  // in the setting's unit
-  // search_path, without "$user" and quotes.
+  bool Bool(SettingId id) const { return Int(id) != 0; }
+  // Returns a number in the setting's unit; of kRole and kSessionAuthorization, the role's OID.
+  int64_t Int(SettingId id) const;
+  // Returns the names in search_path, "$user" included.
   const std::vector<std::string>& search_path() const { return search_path_; }
-  // (name, value, description) of all, sorted by name.
-  struct Row {
-    std::string name, value, description;
-  };
-  std::vector<Row> ShowAll() const;
-  // pg_settings: numbers in the setting's unit.
+  const sql::DateTimeSettings& date_time() const { return date_time_; }
+  const sql::Encoding& client_encoding() const { return *client_encoding_; }
+  // Returns the rows of pg_settings, sorted by name.
   std::vector<catalog::SettingRow> Describe() const;
 
-  // ---- changes. `values` as SET lists them; 42704, 22023 with PostgreSQL's words, 55P02, 0A000.
+  // ---- changes; they fail with 42704, 42602, 22023, 42501, 55P02 or 0A000
+  // Takes the values as SET lists them.
   sql::SqlStatus Set(std::string_view name, const std::vector<std::string>& values, bool local);
+  // Takes the value as one text, as set_config() does.
+  sql::SqlStatus SetText(std::string_view name, std::string_view text, bool local);
   sql::SqlStatus Reset(std::string_view name, bool local);
   void ResetAll();
-  // By the server; no checks, not transactional.
-  void SetInternal(SettingId id, std::string text);
-  // From a startup packet: becomes the session's default, to which RESET returns.
-  sql::SqlStatus SetAtStartup(std::string_view name, const std::string& value);
+  // Returns the error that SetText would fail with, and changes nothing.
+  sql::SqlStatus Check(std::string_view name, std::string_view text) const;
+  // Makes the value the session's default, to which RESET returns.
+  sql::SqlStatus SetAtStartup(std::string_view name, std::string_view text);
+
+  // ---- changes by the server, which has checked them. `role` is what Int() returns for a role.
+  // Is not undone with the transaction.
+  void SetInternal(SettingId id, std::string text, uint32_t role = 0);
+  void SetChecked(SettingId id, std::string text, uint32_t role, bool local);
 
   // ---- transactions
   using Mark = size_t;
   Mark SetMark() const { return undo_.size(); }
   void RollbackTo(Mark mark);
-  // The transaction ended: a commit ends what SET LOCAL set, a rollback takes all back.
+  // A commit ends what SET LOCAL set; a rollback takes everything back.
   void EndTransaction(bool committed);
 
-  // Reported settings whose value differs from the one last taken here.
+  // Returns the reported settings whose value differs from the one last returned here.
   std::vector<std::pair<std::string, std::string>> TakeChanges();
 
  private:
+  struct State {
+    std::string text = {};
+    int64_t number = 0;
+  };
   struct Value {
-    std::string current;
-    std::string session;  // when the transaction commits
-    std::string reset;    // of RESET
+    const SettingDefinition* definition = nullptr;  // null for a custom setting
+    State current;
+    State session;  // becomes current when the transaction commits
+    State reset;
     std::optional<std::string> reported;
-    int64_t number = 0;  // of current: kBool, kInt
   };
   struct Undo {
-    size_t index = 0;  // in values_; npos: `custom`
-    std::string custom;
-    std::optional<std::string> current, session;
+    size_t index = 0;  // in values_
+    State current, session;
   };
-  static constexpr size_t kNone = static_cast<size_t>(-1);
 
-  sql::SqlStatus Change(size_t index, const std::string& text, bool local);
-  sql::SqlStatus ChangeCustom(const std::string& name, const std::string& text, bool local);
-  void Store(size_t index, std::string text);
-  std::string Shown(size_t index) const;
+  std::optional<size_t> IndexOf(std::string_view name) const;
+  // Returns the index of a setting that the user may change; adds a custom one that is new.
+  sql::SqlResult<size_t> IndexToChange(std::string_view name);
+  sql::SqlStatus CheckChangeable(std::string_view name) const;
+  sql::SqlResult<State> Read(const SettingDefinition* definition, std::string_view text) const;
+  void Change(size_t index, State state, bool local);
+  void Store(size_t index, State state);
 
-  std::vector<Value> values_;            // parallel to SettingDefinitions()
-  std::map<std::string, Value> custom_;  // "class.name" that nobody defined
+  // Parallel to SettingDefinitions(), followed by the custom ones ("shop.tenant"). As in
+  // PostgreSQL, a custom setting that was once set stays known, with an empty value.
+  std::vector<Value> values_;
+  std::map<std::string, size_t> custom_;
   std::vector<Undo> undo_;
+  bool may_have_changes_ = true;  // for TakeChanges
+  // Derived from the current values.
   std::vector<std::string> search_path_;
+  sql::DateTimeSettings date_time_;
+  const sql::Encoding* client_encoding_ = &sql::Utf8Encoding();
 };
-
-// Splits 'a, "B c", d' into names; none when it is malformed.
-std::optional<std::vector<std::string>> SplitNames(std::string_view list);
 
 }  // namespace borealis::session

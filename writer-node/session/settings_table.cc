@@ -1,8 +1,9 @@
+// Defines the settings. docs/design/sessions.md says why those without effect are harmless.
 #include <algorithm>
-#include <cctype>
+#include <cfloat>
 #include <string>
 
-#include "writer-node/session/settings.h"
+#include "writer-node/session/setting_definitions.h"
 
 namespace borealis::session {
 namespace {
@@ -51,6 +52,16 @@ SettingDefinition Internal(SettingDefinition definition) {
   return definition;
 }
 
+SettingDefinition ForSuperusers(SettingDefinition definition) {
+  definition.context = SettingContext::kSuperuser;
+  return definition;
+}
+
+SettingDefinition OnlyDefault(SettingDefinition definition) {
+  definition.only_default = true;
+  return definition;
+}
+
 SettingDefinition Reported(SettingDefinition definition) {
   definition.report = true;
   return definition;
@@ -70,6 +81,13 @@ SettingDefinition Number(SettingId id, std::string_view name, std::string_view v
 }
 
 constexpr std::string_view kNoEffect = "Accepted for compatibility; without effect.";
+
+SettingDefinition Real(std::string_view name, std::string_view value, double min, double max,
+                       SettingUnit unit = SettingUnit::kNone) {
+  SettingDefinition definition = Number(kOther, name, value, min, max, kNoEffect, unit);
+  definition.type = SettingType::kReal;
+  return definition;
+}
 
 void AddOwn(std::vector<SettingDefinition>* all) {
   const std::vector<std::string_view> isolations = {"serializable", "repeatable read",
@@ -95,7 +113,7 @@ void AddOwn(std::vector<SettingDefinition>* all) {
                      "Sets the display format for date and time values.")),
        BoolSetting(kDefaultTransactionDeferrable, "default_transaction_deferrable", false,
                    "Sets the default deferrable status of new transactions."),
-       Choice(kDefaultTransactionIsolation, "default_transaction_isolation", "repeatable read",
+       Choice(kDefaultTransactionIsolation, "default_transaction_isolation", "read committed",
               isolations, "Sets the transaction isolation level of each new transaction."),
        Reported(BoolSetting(kDefaultTransactionReadOnly, "default_transaction_read_only", false,
                             "Sets the default read-only status of new transactions.")),
@@ -106,7 +124,8 @@ void AddOwn(std::vector<SettingDefinition>* all) {
        Milliseconds(kIdleSessionTimeout, "idle_session_timeout", "0",
                     "Sets the maximum allowed idle time between queries, when not in a "
                     "transaction."),
-       Reported(Choice(kIntervalStyle, "IntervalStyle", "postgres", {"postgres", "iso_8601"},
+       Reported(Choice(kIntervalStyle, "IntervalStyle", "postgres",
+                       {"postgres", "postgres_verbose", "sql_standard", "iso_8601"},
                        "Sets the display format for interval values.")),
        Internal(Reported(BoolSetting(kIsSuperuser, "is_superuser", false,
                                      "Shows whether the current user is a superuser."))),
@@ -118,98 +137,231 @@ void AddOwn(std::vector<SettingDefinition>* all) {
             "Sets the schema search order for names that are not schema-qualified."),
        Internal(
            Reported(Text(kServerVersion, "server_version", "15.0", "Shows the server version."))),
-       Internal(Reported(Text(kSessionAuthorization, "session_authorization", "",
-                              "Shows the session user name."))),
+       Reported(
+           Text(kSessionAuthorization, "session_authorization", "", "Sets the session user name.")),
+       Text(kRole, "role", "none", "Sets the current role."),
        Milliseconds(kStatementTimeout, "statement_timeout", "0",
                     "Sets the maximum allowed duration of any statement."),
        Reported(Text(kTimeZone, "TimeZone", "UTC",
                      "Sets the time zone for displaying and interpreting time stamps.")),
        BoolSetting(kTransactionDeferrable, "transaction_deferrable", false,
                    "Whether to defer a read-only serializable transaction."),
-       Choice(kTransactionIsolation, "transaction_isolation", "repeatable read", isolations,
+       Choice(kTransactionIsolation, "transaction_isolation", "read committed", isolations,
               "Sets the current transaction's isolation level."),
        BoolSetting(kTransactionReadOnly, "transaction_read_only", false,
                    "Sets the current transaction's read-only status.")});
 }
 
+void AddFormats(std::vector<SettingDefinition>* all) {
+  all->insert(
+      all->end(),
+      {Reported(Text(kClientEncoding, "client_encoding", "UTF8",
+                     "Sets the client's character set encoding.")),
+       Choice(kByteaOutput, "bytea_output", "hex", {"escape", "hex"},
+              "Sets the output format for bytea."),
+       Internal(Text(kCollate, "lc_collate", "C", "Shows the collation order locale.")),
+       Internal(Text(kCtype, "lc_ctype", "C", "Shows the character classification locale."))});
+}
+
+// PostgreSQL's other values of these would change answers, and are refused.
+void AddOnlyDefault(std::vector<SettingDefinition>* all) {
+  for (const SettingDefinition& definition :
+       {Reported(BoolSetting(kOther, "standard_conforming_strings", true,
+                             "Causes '...' strings to treat backslashes literally.")),
+        BoolSetting(kOther, "array_nulls", true, "Enables input of NULL elements in arrays."),
+        BoolSetting(kOther, "default_with_oids", false, "Tables have no OID column."),
+        BoolSetting(kOther, "exit_on_error", false, "Ends the session on any error."),
+        BoolSetting(kOther, "quote_all_identifiers", false, "Quotes all names in definitions."),
+        BoolSetting(kOther, "transform_null_equals", false, "Treats = NULL as IS NULL."),
+        Choice(kOther, "backslash_quote", "safe_encoding", {"safe_encoding", "on", "off"},
+               "Sets whether a backslash may escape a quote."),
+        Choice(kOther, "password_encryption", "scram-sha-256", {"md5", "scram-sha-256"},
+               "Chooses the algorithm for encrypting passwords."),
+        ForSuperusers(Choice(kOther, "session_replication_role", "origin",
+                             {"origin", "replica", "local"},
+                             "Sets whether foreign keys are checked.")),
+        Text(kOther, "default_table_access_method", "heap", "Sets the table access method."),
+        Text(kOther, "default_tablespace", "", "Sets the tablespace of new tables and indexes."),
+        Text(kOther, "timezone_abbreviations", "Default",
+             "Selects the time zone abbreviations.")}) {
+    all->push_back(OnlyDefault(definition));
+  }
+}
+
 void AddFixed(std::vector<SettingDefinition>* all) {
-  auto fixed = [](std::string_view name, std::string_view value, std::string_view description) {
+  const auto fixed = [](std::string_view name, std::string_view value,
+                        std::string_view description) {
     return Internal(Text(kOther, name, value, description));
   };
   all->insert(
       all->end(),
-      {Reported(Choice(kOther, "client_encoding", "UTF8", {"UTF8"},
-                       "Sets the client's character set encoding.")),
-       Reported(Choice(kOther, "standard_conforming_strings", "on", {"on"},
-                       "Causes '...' strings to treat backslashes literally.")),
-       Choice(kOther, "bytea_output", "hex", {"hex"}, "Sets the output format for bytea."),
-       Choice(kOther, "array_nulls", "on", {"on"}, "Enables input of NULL elements in arrays."),
-       Choice(kOther, "row_security", "on", {"on", "off"},
-              "Enables row security; no table has any."),
-       Reported(fixed("server_encoding", "UTF8", "Shows the server's character set encoding.")),
+      {Reported(fixed("server_encoding", "UTF8", "Shows the server's character set encoding.")),
        Reported(fixed("integer_datetimes", "on", "Shows whether datetimes are integer based.")),
        Reported(fixed("in_hot_standby", "off", "Shows whether hot standby is active.")),
+       Internal(BoolSetting(kSsl, "ssl", false, "Shows whether clients are offered TLS.")),
        fixed("server_version_num", "150000", "Shows the server version as an integer."),
        fixed("block_size", "8192", "Shows the size of a disk block."),
        fixed("data_checksums", "on", "Shows whether data checksums are turned on."),
-       fixed("default_table_access_method", "heap", "Sets the default table access method."),
+       fixed("debug_assertions", "off", "Shows whether this is a build for debugging."),
        fixed("fsync", "on",
              "Commits are synced on a majority of members before they are answered."),
        fixed("full_page_writes", "on", "Shows that torn writes are detected."),
-       fixed("lc_collate", "C", "Shows the collation order locale."),
-       fixed("lc_ctype", "C", "Shows the character classification and case conversion locale."),
+       fixed("max_function_args", "100", "Shows the maximum number of function arguments."),
        fixed("max_identifier_length", "63", "Shows the maximum identifier length."),
        fixed("max_index_keys", "32", "Shows the maximum number of index keys."),
        fixed("max_prepared_transactions", "0", "Two-phase commit is not supported."),
+       fixed("shared_preload_libraries", "", "Libraries cannot be loaded."),
+       fixed("superuser_reserved_connections", "3", "Shows the slots reserved for superusers."),
+       fixed("track_activity_query_size", "1kB", "Shows how much of a query is kept."),
        fixed("wal_level", "replica", "Shows the level of information written to the log.")});
 }
 
-// None of these changes what a statement answers; each that could weaken a promise is answered with
-// the stronger behaviour (synchronous_commit = off still waits for the majority).
-void AddWithoutEffect(std::vector<SettingDefinition>* all) {
-  for (std::string_view name :
-       {"check_function_bodies", "enable_hashagg", "enable_hashjoin", "enable_indexscan",
-        "enable_indexonlyscan", "enable_material", "enable_mergejoin", "enable_nestloop",
-        "enable_seqscan", "enable_sort", "enable_bitmapscan", "escape_string_warning", "geqo",
-        "synchronize_seqscans"}) {
+// These steer PostgreSQL's planner, and so change no answer.
+void AddPlannerSettings(std::vector<SettingDefinition>* all) {
+  for (const std::string_view name : {"enable_async_append",
+                                      "enable_bitmapscan",
+                                      "enable_gathermerge",
+                                      "enable_hashagg",
+                                      "enable_hashjoin",
+                                      "enable_incremental_sort",
+                                      "enable_indexonlyscan",
+                                      "enable_indexscan",
+                                      "enable_material",
+                                      "enable_memoize",
+                                      "enable_mergejoin",
+                                      "enable_nestloop",
+                                      "enable_parallel_append",
+                                      "enable_parallel_hash",
+                                      "enable_partition_pruning",
+                                      "enable_seqscan",
+                                      "enable_sort",
+                                      "enable_tidscan",
+                                      "geqo",
+                                      "parallel_leader_participation",
+                                      "synchronize_seqscans"}) {
     all->push_back(BoolSetting(kOther, name, true, kNoEffect));
   }
-  all->push_back(BoolSetting(kOther, "jit", false, kNoEffect));
-  all->push_back(Choice(kOther, "synchronous_commit", "on",
-                        {"on", "off", "local", "remote_write", "remote_apply"}, kNoEffect));
-  all->push_back(Choice(kOther, "plan_cache_mode", "auto",
-                        {"auto", "force_generic_plan", "force_custom_plan"}, kNoEffect));
-  all->push_back(Choice(kOther, "xmloption", "content", {"content", "document"}, kNoEffect));
-  for (std::string_view name : {"work_mem", "maintenance_work_mem", "temp_buffers",
-                                "effective_cache_size", "logical_decoding_work_mem"}) {
-    all->push_back(Number(kOther, name, "4096", 64, kIntMax, kNoEffect, SettingUnit::kKilobytes));
+  for (const std::string_view name :
+       {"enable_partitionwise_aggregate", "enable_partitionwise_join", "jit"}) {
+    all->push_back(BoolSetting(kOther, name, false, kNoEffect));
   }
-  for (std::string_view name : {"lc_messages", "lc_monetary", "lc_numeric", "lc_time"}) {
-    all->push_back(Text(kOther, name, "C", kNoEffect));
-  }
-  all->push_back(Text(kOther, "default_tablespace", "", kNoEffect));
+  all->insert(
+      all->end(),
+      {Real("cpu_index_tuple_cost", "0.005", 0, DBL_MAX),
+       Real("cpu_operator_cost", "0.0025", 0, DBL_MAX),
+       Real("cpu_tuple_cost", "0.01", 0, DBL_MAX),
+       Real("cursor_tuple_fraction", "0.1", 0, 1),
+       Real("hash_mem_multiplier", "2", 1, 1000),
+       Real("jit_above_cost", "100000", -1, DBL_MAX),
+       Real("jit_inline_above_cost", "500000", -1, DBL_MAX),
+       Real("jit_optimize_above_cost", "500000", -1, DBL_MAX),
+       Real("parallel_setup_cost", "1000", 0, DBL_MAX),
+       Real("parallel_tuple_cost", "0.1", 0, DBL_MAX),
+       Real("random_page_cost", "4", 0, DBL_MAX),
+       Real("seq_page_cost", "1", 0, DBL_MAX),
+       Number(kOther, "default_statistics_target", "100", 1, 10000, kNoEffect),
+       Number(kOther, "effective_cache_size", "524288", 1, kIntMax, kNoEffect,
+              SettingUnit::kBlocks),
+       Number(kOther, "effective_io_concurrency", "1", 0, 1000, kNoEffect),
+       Number(kOther, "from_collapse_limit", "8", 1, kIntMax, kNoEffect),
+       Number(kOther, "geqo_threshold", "12", 2, kIntMax, kNoEffect),
+       Number(kOther, "join_collapse_limit", "8", 1, kIntMax, kNoEffect),
+       Number(kOther, "max_parallel_maintenance_workers", "2", 0, 1024, kNoEffect),
+       Number(kOther, "max_parallel_workers", "8", 0, 1024, kNoEffect),
+       Number(kOther, "max_parallel_workers_per_gather", "2", 0, 1024, kNoEffect),
+       Number(kOther, "min_parallel_index_scan_size", "64", 0, 715827882, kNoEffect,
+              SettingUnit::kBlocks),
+       Number(kOther, "min_parallel_table_scan_size", "1024", 0, 715827882, kNoEffect,
+              SettingUnit::kBlocks),
+       Choice(kOther, "constraint_exclusion", "partition", {"partition", "on", "off"}, kNoEffect),
+       Choice(kOther, "force_parallel_mode", "off", {"off", "on", "regress"}, kNoEffect),
+       Choice(kOther, "plan_cache_mode", "auto",
+              {"auto", "force_generic_plan", "force_custom_plan"}, kNoEffect)});
 }
 
-std::string Lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
+// These steer PostgreSQL's log and statistics collector.
+void AddMonitoringSettings(std::vector<SettingDefinition>* all) {
+  const std::vector<std::string_view> levels = {"debug5", "debug4", "debug3", "debug2",
+                                                "debug1", "info",   "notice", "warning",
+                                                "error",  "log",    "fatal",  "panic"};
+  for (const SettingDefinition& definition :
+       {BoolSetting(kOther, "log_duration", false, kNoEffect),
+        BoolSetting(kOther, "log_lock_waits", false, kNoEffect),
+        BoolSetting(kOther, "track_activities", true, kNoEffect),
+        BoolSetting(kOther, "track_counts", true, kNoEffect),
+        BoolSetting(kOther, "track_io_timing", false, kNoEffect),
+        Choice(kOther, "compute_query_id", "auto", {"auto", "regress", "on", "off"}, kNoEffect),
+        Choice(kOther, "log_min_error_statement", "error", levels, kNoEffect),
+        Choice(kOther, "log_min_messages", "warning", levels, kNoEffect),
+        Choice(kOther, "log_statement", "none", {"none", "ddl", "mod", "all"}, kNoEffect),
+        Choice(kOther, "track_functions", "none", {"none", "pl", "all"}, kNoEffect),
+        Milliseconds(kOther, "log_min_duration_statement", "-1", kNoEffect, -1),
+        Number(kOther, "log_temp_files", "-1", -1, kIntMax, kNoEffect, SettingUnit::kKilobytes)}) {
+    all->push_back(ForSuperusers(definition));
+  }
+}
+
+// None of these changes what a statement answers. One that could weaken a promise gets the stronger
+// behaviour: synchronous_commit = off still waits for the majority.
+void AddWithoutEffect(std::vector<SettingDefinition>* all) {
+  for (const std::string_view name : {"lc_messages", "lc_monetary", "lc_numeric", "lc_time"}) {
+    all->push_back(Text(kOther, name, "C", kNoEffect));
+  }
+  const SettingUnit kilobytes = SettingUnit::kKilobytes;
+  all->insert(
+      all->end(),
+      {BoolSetting(kOther, "check_function_bodies", true, kNoEffect),
+       BoolSetting(kOther, "escape_string_warning", true, kNoEffect),
+       BoolSetting(kOther, "row_security", true, "Enables row security; no table has any."),
+       Choice(kOther, "default_toast_compression", "pglz", {"pglz", "lz4"}, kNoEffect),
+       Choice(kOther, "stats_fetch_consistency", "cache", {"none", "cache", "snapshot"}, kNoEffect),
+       Choice(kOther, "synchronous_commit", "on",
+              {"local", "remote_write", "remote_apply", "on", "off"}, kNoEffect),
+       Choice(kOther, "xmlbinary", "base64", {"base64", "hex"}, kNoEffect),
+       Choice(kOther, "xmloption", "content", {"content", "document"}, kNoEffect),
+       Milliseconds(kOther, "client_connection_check_interval", "0", kNoEffect),
+       Milliseconds(kOther, "tcp_user_timeout", "0", kNoEffect),
+       ForSuperusers(Milliseconds(kOther, "deadlock_timeout", "1000", kNoEffect, 1)),
+       ForSuperusers(Number(kOther, "max_stack_depth", "2048", 100, kIntMax, kNoEffect, kilobytes)),
+       Number(kOther, "logical_decoding_work_mem", "65536", 64, kIntMax, kNoEffect, kilobytes),
+       Number(kOther, "maintenance_work_mem", "65536", 64, kIntMax, kNoEffect, kilobytes),
+       Number(kOther, "tcp_keepalives_count", "0", 0, kIntMax, kNoEffect),
+       Number(kOther, "tcp_keepalives_idle", "0", 0, kIntMax, kNoEffect, SettingUnit::kSeconds),
+       Number(kOther, "tcp_keepalives_interval", "0", 0, kIntMax, kNoEffect, SettingUnit::kSeconds),
+       Number(kOther, "temp_buffers", "1024", 8, 1073741823, kNoEffect, SettingUnit::kBlocks),
+       Number(kWorkMem, "work_mem", "4096", 64, kIntMax, kNoEffect, kilobytes),
+       Real("vacuum_cost_delay", "0", 0, 100, SettingUnit::kMilliseconds),
+       Text(kOther, "default_text_search_config", "pg_catalog.simple", kNoEffect),
+       Text(kOther, "temp_tablespaces", "", kNoEffect)});
+}
+
+bool NameLess(std::string_view a, std::string_view b) {
+  const auto fold = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+  return std::lexicographical_compare(a.begin(), a.end(), b.begin(), b.end(),
+                                      [&](char x, char y) { return fold(x) < fold(y); });
 }
 
 }  // namespace
 
 const std::vector<SettingDefinition>& SettingDefinitions() {
-  static const std::vector<SettingDefinition>* definitions = [] {
+  static const std::vector<SettingDefinition>* const definitions = [] {
     auto* all = new std::vector<SettingDefinition>;
-    AddOwn(all);
-    AddFixed(all);
-    AddWithoutEffect(all);
+    for (const auto add : {AddOwn, AddFormats, AddOnlyDefault, AddFixed, AddPlannerSettings,
+                           AddMonitoringSettings, AddWithoutEffect}) {
+      add(all);
+    }
     std::sort(all->begin(), all->end(),
-              [](const auto& a, const auto& b) { return Lower(a.name) < Lower(b.name); });
+              [](const auto& a, const auto& b) { return NameLess(a.name, b.name); });
     return all;
   }();
   return *definitions;
+}
+
+const SettingDefinition* FindSettingDefinition(std::string_view name) {
+  const std::vector<SettingDefinition>& all = SettingDefinitions();
+  const auto found = std::partition_point(all.begin(), all.end(),
+                                          [&](const auto& d) { return NameLess(d.name, name); });
+  return found == all.end() || NameLess(name, found->name) ? nullptr : &*found;
 }
 
 }  // namespace borealis::session

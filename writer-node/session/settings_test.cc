@@ -20,8 +20,9 @@ TEST(Settings, TableIsSortedAndDefaultsAreValid) {
   Settings settings;
   for (const SettingDefinition& d : SettingDefinitions()) {
     EXPECT_NE(Show(settings, d.name), "ERROR 42704") << d.name;
-    if (d.context == SettingContext::kUser) {
-      EXPECT_TRUE(settings.Set(d.name, {std::string(d.default_text)}, false).ok()) << d.name;
+    if (d.context == SettingContext::kUser && d.id != SettingId::kRole &&
+        d.id != SettingId::kSessionAuthorization) {
+      EXPECT_TRUE(settings.SetText(d.name, d.default_text, false).ok()) << d.name;
     }
   }
 }
@@ -46,14 +47,14 @@ TEST(Settings, ReadsAndShowsValuesAsPostgresqlDoes) {
                          {"default_transaction_isolation", "READ COMMITTED", "read committed"},
                          {"default_transaction_isolation", "chaos", "ERROR 22023"},
                          {"client_encoding", "utf-8", "UTF8"},
-                         {"client_encoding", "latin1", "ERROR 0A000"},
+                         {"client_encoding", "latin1", "LATIN1"},
                          {"standard_conforming_strings", "off", "ERROR 0A000"},
-                         {"timezone", "Etc/UTC", "UTC"},
-                         {"timezone", "Europe/Berlin", "ERROR 0A000"},
+                         {"timezone", "Nowhere/Land", "ERROR 22023"},
+                         {"timezone", "europe/berlin", "Europe/Berlin"},
                          {"datestyle", "iso, mdy", "ISO, MDY"},
-                         {"datestyle", "german", "ERROR 0A000"},
+                         {"datestyle", "german", "German, DMY"},
                          {"intervalstyle", "ISO_8601", "iso_8601"},
-                         {"intervalstyle", "sql_standard", "ERROR 0A000"},
+                         {"intervalstyle", "sql_standard", "sql_standard"},
                          {"intervalstyle", "iso", "ERROR 22023"},
                          {"borealis.read_consistency", "local", "local"},
                          {"borealis.read_consistency", "weak", "ERROR 22023"},
@@ -82,7 +83,7 @@ TEST(Settings, FollowTheirTransaction) {
   Set(s, "shop.x", "1");
   s.RollbackTo(mark);
   EXPECT_EQ(Show(s, "application_name"), "inside");
-  EXPECT_EQ(Show(s, "shop.x"), "ERROR 42704");
+  EXPECT_EQ(Show(s, "shop.x"), "");
   s.EndTransaction(false);
   EXPECT_EQ(Show(s, "application_name"), "before");
 
@@ -115,7 +116,7 @@ TEST(Settings, ReportsChangesOnce) {
 TEST(SplitNames, ReadsQuotedNames) {
   EXPECT_EQ(SplitNames(" A, \"B \"\"c\"\"\" ,d"), (std::vector<std::string>{"a", "B \"c\"", "d"}));
   EXPECT_EQ(SplitNames(""), std::vector<std::string>{});
-  for (std::string_view text : {",", "a,", "\"a", "\"\"", "a b", "a,,b"}) {
+  for (std::string_view text : {",", "a,", "\"a", "a b", "a,,b"}) {
     EXPECT_FALSE(SplitNames(text).has_value()) << text;
   }
 }

@@ -47,6 +47,14 @@ class StatementContext {
   txn::Txn* txn() { return block().txn(); }
   // Returns the role whose privileges apply, and which owns new objects.
   virtual catalog::Oid current_role() = 0;
+  virtual catalog::Oid session_role() = 0;
+  // Waits a few seconds for this writer's sessions to leave the database, and fails with 55006 if
+  // some stay. With `terminate` it ends them first.
+  virtual sql::SqlStatus RequireNoSessionsIn(const catalog::DatabaseDescriptor& database,
+                                             bool terminate) = 0;
+  // Fails with 42501 unless the current role may run the plan.
+  virtual sql::SqlStatus CheckPrivileges(const planner::Plan& plan,
+                                         const catalog::CatalogSnapshot& snapshot) = 0;
 
   void Notice(std::string sqlstate, std::string message, std::string detail = "");
   void Warn(std::string sqlstate, std::string message, std::string detail = "");

@@ -38,6 +38,7 @@ void Session::BeginStatement() {
 
 void Session::EndStatement() {
   running_ = false;
+  written_tables_.clear();
   block_.EndStatement();
   state_changed_ = services_.loop->clock().Wall();
   if (timeout_timer_ != env::TimerId::kNone) services_.loop->Cancel(timeout_timer_);
@@ -70,7 +71,7 @@ sql::SqlStatus Session::Explain(SqlStatus status) const {
 }
 
 sql::SqlStatus Session::RunInTransaction(const Work& work, bool auto_commit, Outcome* outcome) {
-  auto_commit_ = auto_commit;
+  began_transaction_ = block_.state() == IdleState();
   if (auto_commit) return RunAutoCommit(work, outcome);
   // Work that ends a failed block looks at the state itself (utility.cc).
   if (block_.state() == IdleState()) SQL_RETURN_IF_ERROR(block_.StartImplicit());
@@ -144,13 +145,12 @@ sql::SqlStatus Session::RunPortal(Portal* portal, int64_t limit, bool auto_commi
   }
   // Rows of SHOW, EXPLAIN, FETCH, EXECUTE.
   int64_t count = 0;
-  sql::Row row;
   while (!portal->kept.empty()) {
     if (limit > 0 && count == limit) {
       outcome->suspended = true;
       return {};
     }
-    SQL_RETURN_IF_ERROR(SendRow(*portal, portal->kept.front()));
+    SQL_RETURN_IF_ERROR(SendRow(*portal, portal->formats, portal->kept.front()));
     portal->kept.pop_front();
     ++count;
   }
@@ -160,18 +160,22 @@ sql::SqlStatus Session::RunPortal(Portal* portal, int64_t limit, bool auto_commi
 
 void Session::StopRuns() {
   for (auto& [name, portal] : portals_) {
+    if (portal.hold) continue;
     portal.run.reset();
     portal.done = portal.done || portal.started;
   }
 }
 
 void Session::DropTransactionPortals(const Portal* running) {
-  std::erase_if(portals_, [&](const auto& entry) { return &entry.second != running; });
+  std::erase_if(portals_, [&](const auto& entry) {
+    return &entry.second != running && !entry.second.committed;
+  });
 }
 
 void Session::DropUndonePortals(const Portal* running) {
   std::erase_if(portals_, [&](const auto& entry) {
     const Portal& portal = entry.second;
+    if (portal.committed) return false;
     return &portal != running && (portal.pulling || portal.savepoints >= block_.savepoints());
   });
 }

@@ -29,23 +29,6 @@ std::string_view IsolationText(parser::Isolation isolation) {
   return "";
 }
 
-namespace {
-
-// For a chained transaction, which has the modes of the one before.
-parser::Isolation ParsedIsolation(txn::Isolation isolation) {
-  switch (isolation) {
-    case txn::Isolation::kReadCommitted:
-      return parser::Isolation::kReadCommitted;
-    case txn::Isolation::kRepeatableRead:
-      return parser::Isolation::kRepeatableRead;
-    case txn::Isolation::kSerializable:
-      break;
-  }
-  return parser::Isolation::kSerializable;
-}
-
-}  // namespace
-
 TransactionBlock::TransactionBlock(txn::TxnManager* txns, Settings* settings, AdvisoryLocks* locks,
                                    const env::Clock* clock, Warn warn)
     : txns_(txns), settings_(settings), locks_(locks), clock_(clock), warn_(std::move(warn)) {}
@@ -66,6 +49,8 @@ SqlStatus TransactionBlock::Start(State state) {
   read_only_ = settings_->Bool(SettingId::kDefaultTransactionReadOnly);
   settings_->SetInternal(SettingId::kTransactionIsolation, isolation);
   settings_->SetInternal(SettingId::kTransactionReadOnly, read_only_ ? "on" : "off");
+  settings_->SetInternal(SettingId::kTransactionDeferrable,
+                         settings_->Text(SettingId::kDefaultTransactionDeferrable));
   txn::TxnOptions options;
   options.isolation = isolation_;
   options.consistency = settings_->Text(SettingId::kReadConsistency) == "local"
@@ -78,7 +63,7 @@ SqlStatus TransactionBlock::Start(State state) {
   options.min_version = last_commit_;
   txn_ = txns_->Begin(options);
   started_ = clock_->Wall();
-  has_ddl_ = false;
+  has_ddl_ = has_queried_ = false;
   state_ = state;
   return {};
 }
@@ -132,27 +117,53 @@ SqlStatus TransactionBlock::Begin(const parser::TransactionModes& modes) {
   return status;
 }
 
+parser::TransactionModes TransactionBlock::Modes() const {
+  using enum parser::Isolation;
+  parser::TransactionModes modes{std::nullopt, read_only_,
+                                 settings_->Bool(SettingId::kTransactionDeferrable)};
+  for (const auto isolation : {kReadUncommitted, kReadCommitted, kRepeatableRead, kSerializable}) {
+    if (IsolationText(isolation) == settings_->Text(SettingId::kTransactionIsolation))
+      modes.isolation = isolation;
+  }
+  return modes;
+}
+
+void TransactionBlock::SetReadOnly(bool read_only) {
+  read_only_ = read_only;
+  settings_->SetInternal(SettingId::kTransactionReadOnly, read_only ? "on" : "off");
+}
+
 SqlStatus TransactionBlock::SetModes(const parser::TransactionModes& modes) {
-  if (modes.isolation) {
+  const auto too_late = [this](const std::string& command) -> SqlStatus {
+    if (has_queried_) return {"25001", command + " must be called before any query"};
+    if (!points_.empty()) return {"25001", command + " must not be called in a subtransaction"};
+    return {};
+  };
+  if (modes.isolation && *modes.isolation != Modes().isolation) {
     const std::string text(IsolationText(*modes.isolation));
-    SQL_ASSIGN_OR_RETURN(txn::Isolation isolation, IsolationFromText(text));
-    if (!points_.empty() && isolation != isolation_) {
-      return {"25001", "SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction"};
-    }
+    SQL_ASSIGN_OR_RETURN(const txn::Isolation isolation, IsolationFromText(text));
+    SQL_RETURN_IF_ERROR(too_late("SET TRANSACTION ISOLATION LEVEL"));
     if (!txn_->SetIsolation(isolation).ok()) {
       return {"25001", "SET TRANSACTION ISOLATION LEVEL must be called before any query"};
     }
     isolation_ = isolation;
     settings_->SetInternal(SettingId::kTransactionIsolation, text);
   }
-  if (modes.read_only) {
-    if (read_only_ && !*modes.read_only && !txn_->SetReadOnly(false).ok()) {
+  if (modes.read_only && *modes.read_only != read_only_) {
+    if (read_only_ && !points_.empty()) {
+      return {"25001", "cannot set transaction read-write mode inside a read-only transaction"};
+    }
+    // The mode of a subtransaction ends with it, and deferred checks may still have to lock rows:
+    // once either can happen, only the session enforces READ ONLY.
+    const bool unused = points_.empty() && !has_queried_;
+    if ((read_only_ && !unused) || (unused && !txn_->SetReadOnly(*modes.read_only).ok())) {
       return {"25001", "transaction read-write mode must be set before any query"};
     }
-    // From here on the planner's word counts (25006); the transaction may refuse this late.
-    if (*modes.read_only) (void)txn_->SetReadOnly(true).ok();
-    read_only_ = *modes.read_only;
-    settings_->SetInternal(SettingId::kTransactionReadOnly, read_only_ ? "on" : "off");
+    SetReadOnly(*modes.read_only);
+  }
+  if (modes.deferrable) {
+    SQL_RETURN_IF_ERROR(too_late("SET TRANSACTION [NOT] DEFERRABLE"));
+    settings_->SetInternal(SettingId::kTransactionDeferrable, *modes.deferrable ? "on" : "off");
   }
   return {};
 }
@@ -185,7 +196,7 @@ SqlStatus TransactionBlock::Commit(bool chain, const catalog::CatalogSnapshot* n
   if (chain && state_ != State::kBlock && state_ != State::kFailed) {
     return {"25P01", "COMMIT AND CHAIN can only be used in transaction blocks"};
   }
-  const parser::TransactionModes modes{ParsedIsolation(isolation_), read_only_, std::nullopt};
+  const parser::TransactionModes modes = Modes();
   switch (state_) {
     case State::kIdle:
       warn_("25P01", "there is no transaction in progress");
@@ -208,7 +219,7 @@ SqlStatus TransactionBlock::Rollback(bool chain) {
   if (chain && state_ != State::kBlock && state_ != State::kFailed) {
     return {"25P01", "ROLLBACK AND CHAIN can only be used in transaction blocks"};
   }
-  const parser::TransactionModes modes{ParsedIsolation(isolation_), read_only_, std::nullopt};
+  const parser::TransactionModes modes = Modes();
   if (state_ == State::kIdle || state_ == State::kImplicit) {
     warn_("25P01", "there is no transaction in progress");
   }
@@ -228,7 +239,8 @@ SqlStatus TransactionBlock::SetSavepoint(const std::string& name) {
     return {"25P01", "SAVEPOINT can only be used in transaction blocks"};
   }
   if (points_.size() >= 10000) return {"53000", "too many savepoints in one transaction"};
-  points_.push_back({name, txn_->SetSavepoint(), settings_->SetMark(), locks_->SetMark()});
+  points_.push_back(
+      {name, txn_->SetSavepoint(), settings_->SetMark(), locks_->SetMark(), read_only_});
   for (auto& [type, hooks] : hooks_) hooks->OnSavepoint();
   return {};
 }
@@ -239,6 +251,7 @@ SqlStatus TransactionBlock::Release(const std::string& name) {
   }
   std::optional<size_t> at = FindPoint(name);
   if (!at) return {"3B001", "savepoint \"" + name + "\" does not exist"};
+  SetReadOnly(points_[*at].read_only);
   points_.resize(*at);
   for (auto& [type, hooks] : hooks_) hooks->OnRelease(*at);
   return {};
@@ -251,6 +264,7 @@ SqlStatus TransactionBlock::RollbackTo(const std::string& name) {
   std::optional<size_t> at = FindPoint(name);
   if (!at) return {"3B001", "savepoint \"" + name + "\" does not exist"};
   points_.resize(*at + 1);
+  SetReadOnly(points_.back().read_only);
   txn_->RollbackTo(points_.back().savepoint);
   settings_->RollbackTo(points_.back().settings);
   locks_->RollbackTo(points_.back().locks);

@@ -74,6 +74,8 @@ class TransactionBlock {
   // How many of them ROLLBACK TO could name.
   size_t savepoints() const { return points_.size(); }
   void set_has_ddl() { has_ddl_ = true; }
+  // A statement has read or written, so the modes of the transaction are settled.
+  void set_has_queried() { has_queried_ = true; }
 
   // kIdle -> kImplicit, with the session's defaults.
   sql::SqlStatus StartImplicit();
@@ -117,10 +119,14 @@ class TransactionBlock {
     txn::Savepoint savepoint = 0;
     Settings::Mark settings = 0;
     AdvisoryLocks::Mark locks = 0;
+    bool read_only = false;
   };
   sql::SqlStatus Start(State state);
   sql::SqlStatus FinishCommit(const catalog::CatalogSnapshot* names);
   void End(bool committed);
+  void SetReadOnly(bool read_only);
+  // Returns the modes that a chained transaction takes over.
+  parser::TransactionModes Modes() const;
   std::optional<size_t> FindPoint(const std::string& name) const;
 
   txn::TxnManager* const txns_;
@@ -133,6 +139,7 @@ class TransactionBlock {
   txn::Isolation isolation_ = txn::Isolation::kRepeatableRead;
   bool read_only_ = false;
   bool has_ddl_ = false;
+  bool has_queried_ = false;
   // The session sees its own writes, also with borealis.read_consistency = local.
   Version last_commit_;
   env::WallTime started_;

@@ -19,7 +19,9 @@ struct Bench {
         txns(&storage, &reader),
         locks(&storage, 1),
         block(&txns, &settings, &locks, &loop.clock(),
-              [this](std::string code, std::string) { warnings.push_back(std::move(code)); }) {}
+              [this](std::string code, std::string) { warnings.push_back(std::move(code)); }) {
+    settings.SetInternal(SettingId::kDefaultTransactionIsolation, "repeatable read");
+  }
 
   std::string Commit() {
     std::string tag;
