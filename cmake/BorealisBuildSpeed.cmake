@@ -39,22 +39,16 @@ function(borealis_unity target)
   target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endfunction()
 
-set(BOREALIS_STANDARD_HEADERS
-    <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <cstring> <deque> <functional> <map>
-    <memory> <mutex> <optional> <set> <span> <string> <unordered_map> <unordered_set> <variant>
-    <vector>)
-
-# Defines the target `name`, whose precompiled header other targets reuse.
-function(borealis_precompiled_header name)
-  set(empty ${CMAKE_BINARY_DIR}/unity/${name}.cc)
-  file(CONFIGURE OUTPUT ${empty} CONTENT "")
-  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${empty})
-  target_compile_options(${name} PRIVATE -O0)
-  target_precompile_headers(${name} PRIVATE ${ARGN})
-endfunction()
-
-borealis_precompiled_header(test_headers ${BOREALIS_STANDARD_HEADERS} <gtest/gtest.h>)
+# The owner of the precompiled header is a program, because GCC takes the header only with the flags
+# that it was made with, and libraries are compiled with -fPIC where programs have -fPIE.
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/unity/test_headers.cc CONTENT "int main() {}\n")
+add_executable(test_headers EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/unity/test_headers.cc)
+target_compile_options(test_headers PRIVATE -O0)
 target_link_libraries(test_headers PRIVATE GTest::gtest)
+target_precompile_headers(test_headers PRIVATE
+  <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <cstring> <deque> <functional> <map>
+  <memory> <mutex> <optional> <set> <span> <string> <unordered_map> <unordered_set> <variant>
+  <vector> <gtest/gtest.h>)
 
 # Compiles the test program `target` without optimisation and with the precompiled header.
 function(borealis_compile_as_test target)
