@@ -1,4 +1,4 @@
-// What a replica tells of itself: docs/operating/metrics.md.
+// What a replica tells of itself: docs/operations/metrics.md.
 #include "common/wire/log_entry.h"
 #include "storage-node/replica/replica.h"
 
