@@ -1,4 +1,5 @@
 // What is made and what owns it, also when the API server refuses some of it.
+#include "operator/kube/client.h"
 #include "operator/reconcile/cluster/cluster_test_util.h"
 
 namespace borealis::reconcile {
