@@ -2,6 +2,7 @@
 // only implement a type, an operator, an aggregate or an index method.
 #include "common/sql/missing.h"
 
+#include <algorithm>
 #include <string>
 
 namespace borealis::sql {
@@ -165,6 +166,25 @@ constexpr std::string_view kPostgresTypes =
     "tsmultirange tsquery tsrange tstzmultirange tstzrange tsvector txid_snapshot unknown uuid "
     "varbit varchar void xid xid8 xml ";
 
+constexpr std::string_view kMissingOverloads[] = {"age(xid)",
+                                                  "bit(bit, integer, boolean)",
+                                                  "bpchar(character, integer, boolean)",
+                                                  "interval(interval, integer)",
+                                                  "numeric(numeric, integer)",
+                                                  "time(time without time zone, integer)",
+                                                  "timestamp(timestamp without time zone, integer)",
+                                                  "timestamptz(timestamp with time zone, integer)",
+                                                  "timetz(time with time zone, integer)",
+                                                  "varchar(character varying, integer, boolean)",
+                                                  "aclitem[] + aclitem",
+                                                  "aclitem[] - aclitem",
+                                                  "numeric + pg_lsn",
+                                                  "pg_lsn + numeric",
+                                                  "pg_lsn + integer",
+                                                  "text @@ text",
+                                                  "text @@ unknown",
+                                                  "character varying @@ unknown"};
+
 bool IsListed(std::string_view list, std::string_view name) {
   return name.find(' ') == std::string_view::npos &&
          list.find(" " + std::string(name) + " ") != std::string_view::npos;
@@ -178,6 +198,11 @@ bool IsPostgresFunction(std::string_view name) {
 
 bool IsPostgresOperator(std::string_view op) {
   return IsListed(kPostgresOperators, op);
+}
+
+bool IsMissingOverload(std::string_view signature) {
+  return std::find(std::begin(kMissingOverloads), std::end(kMissingOverloads), signature) !=
+         std::end(kMissingOverloads);
 }
 
 bool IsPostgresType(std::string_view name) {

@@ -8,6 +8,9 @@ namespace borealis::sql {
 
 bool IsPostgresFunction(std::string_view name);
 bool IsPostgresOperator(std::string_view op);
+// For an overload of a function or operator that has other overloads here, given as "f(a, b)" or
+// "a op b".
+bool IsMissingOverload(std::string_view signature);
 bool IsPostgresType(std::string_view name);
 
 }  // namespace borealis::sql

@@ -291,21 +291,24 @@ SqlResult<ResolvedFunction> ResolveAmong(std::string_view name,
   }
   SelectCandidates(args, &candidates);
   if (candidates.size() == 1) return Resolved(candidates[0], args);
-  std::string signature = "function " + std::string(name) + "(";
+  std::string signature = std::string(name) + "(";
   for (size_t i = 0; i < args.size(); ++i) {
     if (i > 0) signature += ", ";
     if (!notation.names.empty() && !notation.names[i].empty())
       signature += notation.names[i] + " => ";
     signature += TypeName(args[i]);
   }
+  signature += ")";
   if (!candidates.empty()) {
-    return SqlStatus("42725", signature + ") is not unique")
+    return SqlStatus("42725", "function " + signature + " is not unique")
         .WithHint(
             "Could not choose a best candidate function. You might need to add explicit type "
             "casts.");
   }
-  if (overloads.empty() && IsPostgresFunction(name)) return FeatureNotSupported(signature + ")");
-  return SqlStatus("42883", signature + ") does not exist")
+  if (overloads.empty() ? IsPostgresFunction(name) : IsMissingOverload(signature)) {
+    return FeatureNotSupported("function " + signature);
+  }
+  return SqlStatus("42883", "function " + signature + " does not exist")
       .WithHint(
           "No function matches the given name and argument types. You might need to add explicit "
           "type casts.");
@@ -341,7 +344,9 @@ SqlResult<ResolvedFunction> ResolveOperator(std::string_view op, ArgTypes args) 
             "Could not choose a best candidate operator. You might need to add explicit type "
             "casts.");
   }
-  if (overloads.empty() && IsPostgresOperator(op)) return FeatureNotSupported("operator " + text);
+  if (overloads.empty() ? IsPostgresOperator(op) : IsMissingOverload(text)) {
+    return FeatureNotSupported("operator " + text);
+  }
   return SqlStatus("42883", "operator does not exist: " + text)
       .WithHint(prefix ? "No operator matches the given name and argument type. You might need to "
                          "add an explicit type cast."

@@ -52,6 +52,14 @@ ExprPtr SelectBySubscripts(Binder& binder, ExprPtr container,
   }
   const sql::Type type = container->type;
   ExprPtr out = sql::MakeUnary(sql::ExprKind::kSubscript, std::move(container), type);
+  if (type.oid == sql::oid::kName) {
+    out->type = {sql::oid::kChar, -1};
+    for (const parser::Subscript& subscript : subscripts) {
+      if (subscript.is_slice) Fail("0A000", "slices of fixed-length arrays not implemented");
+      out->args.push_back(BindArraySubscript(binder, subscript.upper.get(), scope, clause));
+    }
+    return out;
+  }
   if (!sql::IsArrayType(type)) {
     const sql::TypeInfo* info = sql::FindType(type);
     if (info == nullptr || info->fetch_subscript == nullptr) {
@@ -256,6 +264,8 @@ ExprPtr BindAssignment(Binder& binder, ExprPtr container, const std::string& col
   const sql::Type type = container->type;
   if (path.empty()) return Built(sql::CoerceForColumn(std::move(value), type, column), location);
   container->location = location;
+  if (sql::BaseType(type).oid == sql::oid::kName)
+    Unsupported("assignment to a part of a name", location);
   const bool is_field = path[0].subscripts.empty();
   const std::string& name = is_field ? path[0].field : column;
   ExprPtr out = is_field ? SelectFieldToAssign(std::move(container), column, name, location)

@@ -150,6 +150,14 @@ SqlResult<Datum> FitLength(const Type& type, Datum value, bool explicit_cast) {
   return Datum::String(std::string(text).append(limit - length, ' '));
 }
 
+// A name is an array of 64 "char" from 0, filled up with zeros.
+SqlStatus NameByte(const Datum& name, std::span<const Datum> subscripts, Datum* out) {
+  const auto at = static_cast<uint64_t>(subscripts[0].int_value());
+  if (subscripts.size() > 1 || at > kNameBytesMax) return {};
+  *out = Datum::String(at < name.string_value().size() ? name.string_value().substr(at, 1) : "");
+  return {};
+}
+
 int CompareStrings(const Type& type, const Datum& a, const Datum& b) {
   return CompareText(type.collation.get(), SignificantText(type, a), SignificantText(type, b));
 }
@@ -200,6 +208,7 @@ void RegisterCoreStringTypes(TypeBuilder* b) {
       DefineAsString(b->Add(oid::kName, oid::kNameArray, "name"), TypeCategory::kString);
   name.length = 64;
   name.align = 'c';
+  name.fetch_subscript = NameByte;
   DefineAsByte(&b->Add(oid::kChar, oid::kCharArray, "char", "\"char\""));
   DefineAsString(b->Add(oid::kPgNodeTree, 0, "pg_node_tree"), TypeCategory::kInternal);
   DefineAsString(b->Add(oid::kAclItem, oid::kAclItemArray, "aclitem"), TypeCategory::kUser).length =
