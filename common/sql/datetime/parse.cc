@@ -353,7 +353,8 @@ class DateTimeParser {
       if (clock_.hour > 12) return Fault::kFieldRange;
       clock_.hour = clock_.hour % 12 + meridiem_;
     }
-    if (ClockOverflows()) return Fault::kFieldRange;
+    // In a timestamp, PostgreSQL lets the fields of a time without colons carry over.
+    if (time_only_ && ClockOverflows()) return Fault::kFieldRange;
     out->time = ClockMicros();
     return Fault::kNone;
   }

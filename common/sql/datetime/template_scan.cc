@@ -208,7 +208,7 @@ class TemplateScanner {
 
   SqlStatus ReadNumeric() {
     SQL_RETURN_IF_ERROR(ReadNumericField());
-    if (item_->ordinal != '\0') {
+    if (item_->ordinal != '\0' && item_->pattern != Pattern::kZoneMinute) {
       SkipCharacter();
       SkipCharacter();
     }

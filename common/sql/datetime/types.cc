@@ -1,4 +1,6 @@
 // Defines date, time, timetz, timestamp, timestamptz and interval: formats and type modifiers.
+#include <tuple>
+
 #include "common/sql/datetime/calendar.h"
 #include "common/sql/datetime/output.h"
 #include "common/sql/datetime/parse.h"
@@ -101,16 +103,25 @@ void WriteInterval(const Type&, const Datum& value, std::string* out, const IoCo
   AppendInterval(ToInterval(value), SettingsOf(io.session).interval_style, out);
 }
 
-// Errs on the safe side: only ISO 8601's spelling, with an offset if the type has a zone, is taken
-// to mean the same in every session.
+// Reads the text in three sessions that differ in date order, zone and clock. If they agree on its
+// value or its error, so will all others: each of the three settings decides at most which field a
+// number is, the offset, and what "now" and "today" are.
 template <bool dated, bool zoned>
 bool DependsOnSession(const Type&, std::string_view text) {
-  if (text == "infinity" || text == "-infinity" || text == "epoch") return false;
-  if (text.find_first_not_of("0123456789-+:. TZ") != std::string_view::npos) return true;
-  const size_t digits = text.find_first_not_of("0123456789");
-  if (digits == std::string_view::npos || text[digits] != (dated ? '-' : ':')) return true;
-  if (dated && digits < 3) return true;
-  return zoned && text.find_first_of("+-Z", text.find(':')) == std::string_view::npos;
+  constexpr int64_t kClockStep = 4567 * kMicrosPerDay + 5 * kMicrosPerHour;  // 12.5 years
+  static const DateTimeSettings kSessions[] = {
+      {TimeZone(), {DateFormat::kIso, DateOrder::kMdy}},
+      {TimeZone::Fixed(3600), {DateFormat::kIso, DateOrder::kDmy}},
+      {TimeZone::Fixed(7200), {DateFormat::kIso, DateOrder::kYmd}}};
+  const auto outcome = [text](int session) {
+    const SqlResult<ParsedDateTime> parsed = (dated ? ParseDateTime : ParseTimeOfDay)(
+        text, "", kSessions[session], session * kClockStep);
+    const ParsedDateTime value = parsed.ok() ? *parsed : ParsedDateTime();
+    return std::tuple(std::string(parsed.sqlstate()), parsed.status().hint(),
+                      dated ? value.date : 0, value.time, zoned ? value.offset : 0);
+  };
+  const auto first = outcome(0);
+  return first != outcome(1) || first != outcome(2);
 }
 
 // IntervalStyle decides whether a leading minus covers the fields after it.
@@ -231,7 +242,6 @@ SqlResult<Datum> FitPrecision(const Type& type, Datum value, bool) {
 // Drops the fields below the last one of the range; those above the first one stay.
 SqlResult<Datum> FitIntervalRange(const Type& type, Datum value, bool) {
   Interval v = ToInterval(value);
-  value = {};
   const int32_t fields = TypmodFields(type.typmod);
   if (fields == 0 || (fields & kSecondField) != 0) {
     const int64_t rest = v.micros % kMicrosPerSecond;
@@ -244,7 +254,8 @@ SqlResult<Datum> FitIntervalRange(const Type& type, Datum value, bool) {
     if ((fields & kDayField) == 0) v.days = 0;
     if (fields == kYearField) v.months -= v.months % 12;
   }
-  return IntervalDatum(v);
+  value = IntervalDatum(v);
+  return value;
 }
 
 // Adds a type that is held as a count of microseconds, which callers adjust for the others.

@@ -2,6 +2,7 @@
 // quote_*(), parse_ident().
 #include <charconv>
 #include <optional>
+#include <utility>
 
 #include "common/sql/functions/text_bodies.h"
 #include "common/sql/text/ascii.h"
@@ -10,16 +11,8 @@
 namespace borealis::sql {
 namespace {
 
-// Returns the type of an argument, which may be an element of an expanded VARIADIC array.
-Type VariadicArgumentType(const CallInfo& call, size_t index) {
-  if (call.variadic_array && index + 1 >= call.args.size()) {
-    return ElementType(call.args.back()->type);
-  }
-  return call.args[index]->type;
-}
-
 std::string ArgumentOutput(const CallInfo& call, const Datum* a, size_t index) {
-  return ToText(VariadicArgumentType(call, index), a[index], IoOf(call.context));
+  return ToText(call.args[index]->type, a[index], IoOf(call.context));
 }
 
 // Returns an argument cast to text, which for two types is not their output.

@@ -1,6 +1,7 @@
 #include "common/sql/regex/automaton.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/sql/text/utf8.h"
 

@@ -1,6 +1,7 @@
 #include "common/sql/regex/regex.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <tuple>
