@@ -2,6 +2,7 @@
 // manual).
 #include <functional>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "common/sql/functions/text_bodies.h"
 #include "common/sql/text/utf8.h"
@@ -86,17 +87,26 @@ SqlStatus StringEnd(CallInfo& call, const Datum* a, size_t, Datum* out) {
 
 template <bool left, bool right>
 SqlStatus StringTrim(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  constexpr size_t kScannedSetBytesMax = 256;
   const bool bytes = call.function.args[0] == oid::kBytea;
+  const auto first_of = [bytes](std::string_view text) {
+    return text.substr(0, bytes ? 1 : utf8::SequenceLength(text[0]));
+  };
   const std::string_view set = n == 2 ? a[1].string_value() : " ";
-  std::string_view text = a[0].string_value();
-  while (left && !text.empty()) {
-    const std::string_view first = text.substr(0, bytes ? 1 : utf8::SequenceLength(text[0]));
-    if (set.find(first) == std::string_view::npos) break;
-    text.remove_prefix(first.size());
+  std::unordered_set<std::string_view> hashed;  // keeps the time linear for a long set
+  if (set.size() > kScannedSetBytesMax) {
+    for (std::string_view rest = set; !rest.empty(); rest.remove_prefix(first_of(rest).size())) {
+      hashed.insert(first_of(rest));
+    }
   }
+  const auto in_set = [&](std::string_view unit) {
+    return hashed.empty() ? set.find(unit) != std::string_view::npos : hashed.contains(unit);
+  };
+  std::string_view text = a[0].string_value();
+  while (left && !text.empty() && in_set(first_of(text))) text.remove_prefix(first_of(text).size());
   while (right && !text.empty()) {
     const size_t last = bytes ? text.size() - 1 : utf8::Previous(text, text.size());
-    if (set.find(text.substr(last)) == std::string_view::npos) break;
+    if (!in_set(text.substr(last))) break;
     text = text.substr(0, last);
   }
   return YieldText(text, out);

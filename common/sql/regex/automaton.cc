@@ -151,6 +151,7 @@ bool Automaton::Advance(const Kernel& from, char32_t code, size_t position, Kern
     if (std::exchange(visited_[at], advances_) == advances_) continue;
     ++steps;
     const auto [op, next, argument] = program_[at];
+    if (op == Op::kCharacter) steps += tree_.sets[argument].ranges.size() / 8;
     accepted |= op == Op::kAccept;
     position_dependent_ |= op == Op::kLookaround;
     if (op == Op::kSplit) pending.push_back(argument);

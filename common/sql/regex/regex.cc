@@ -60,6 +60,7 @@ class Engine final : public Environment {
 
   bool LookaroundHolds(NodeId id, size_t position) override {
     const Node& node = tree_.nodes[id];
+    if (!CanHoldPositionSets(lookarounds_.size() + 1)) return false;
     std::vector<bool>& holds = lookarounds_[id];
     if (holds.empty()) {  // one pass over the text answers for every position
       holds = node.kind == Node::Kind::kLookahead
@@ -87,6 +88,13 @@ class Engine final : public Environment {
 
   const Node& root() const { return tree_.nodes[tree_.root]; }
 
+  // Bounds the memory of sets that have a bit for each position in the text.
+  bool CanHoldPositionSets(size_t count) {
+    constexpr size_t kBytesMax = 256 << 20;
+    if (status_.ok() && count * (text.size() / 8) > kBytesMax) status_ = InvalidPattern(kTooComplex);
+    return status_.ok();
+  }
+
   // Runs the automaton of a node or, if `skip` is not 0, of a sequence without its first children.
   void Run(NodeId id, size_t skip, Mode mode, size_t from, size_t limit, const Visitor& visit) {
     if (!status_.ok()) return;
@@ -106,6 +114,7 @@ class Engine final : public Environment {
   std::vector<bool> Reached(NodeId id, size_t skip, Mode mode, size_t from, size_t limit) {
     const size_t low = std::min(from, limit);
     std::vector<bool> reached(std::max(from, limit) - low + 1);
+    Spend(reached.size() / 512);
     Run(id, skip, mode, from, limit, [&](size_t at) {
       reached[at - low] = true;
       return true;
@@ -168,7 +177,7 @@ class Engine final : public Environment {
   }
 
   bool Repeats(Capture group, size_t begin, size_t end) {
-    if (!group.matched() || !Spend(1)) return false;
+    if (!group.matched() || !Spend(1 + (end - begin) / 16)) return false;
     const std::string_view original = text.substr(group.begin, group.end - group.begin);
     const std::string_view copy = text.substr(begin, end - begin);
     if (!tree_.options.ignore_case) return original == copy;
@@ -209,7 +218,9 @@ class Engine final : public Environment {
       } else if (Dissect(children.back(), level.begin, end)) {
         return true;
       }
-      if (!tree_.nodes[id].has_back_reference) level.untried = std::vector<bool>();
+      if (!tree_.nodes[id].has_back_reference || !CanHoldPositionSets(levels.size())) {
+        level.untried = std::vector<bool>();
+      }
       if (split) {
         levels.push_back({*split});
       } else {
