@@ -91,7 +91,8 @@ class Engine final : public Environment {
   // Bounds the memory of sets that have a bit for each position in the text.
   bool CanHoldPositionSets(size_t count) {
     constexpr size_t kBytesMax = 256 << 20;
-    if (status_.ok() && count * (text.size() / 8) > kBytesMax) status_ = InvalidPattern(kTooComplex);
+    if (status_.ok() && count * (text.size() / 8) > kBytesMax)
+      status_ = InvalidPattern(kTooComplex);
     return status_.ok();
   }
 
