@@ -1,30 +1,196 @@
-// FROM: tables, sub-selects, functions and joins.
+// Binds the items of FROM: tables, views, sequences and sub-selects.
 #include <algorithm>
-#include <set>
+#include <utility>
 
-#include "writer-node/binder/binder_impl.h"
+#include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/views.h"
+#include "writer-node/catalog/view_definition.h"
+#include "writer-node/catalog/virtual_tables.h"
 
 namespace borealis::binder {
 namespace {
 
-namespace oid = sql::oid;
+// Returns what the name at `location` meant when the view that is being expanded was defined.
+const catalog::PinnedRelation* FindPin(const Binder& binder, int location) {
+  if (binder.view_ == nullptr) return nullptr;
+  for (const catalog::PinnedRelation& relation : binder.view_->relations) {
+    if (static_cast<int>(relation.offset) == location) return &relation;
+  }
+  return nullptr;
+}
+
+ScopeColumn ScopeColumnOf(const From& from, const catalog::TableDescriptor* table, size_t i) {
+  const BoundColumn& column = from.columns[i];
+  ScopeColumn out{column.name, column.id, column.type, 0, 0};
+  if (table != nullptr) {
+    out.table_oid = table->oid;
+    out.attnum = table->AttNum(table->columns[i].id);
+  } else if (from.query != nullptr) {
+    out.table_oid = from.query->outputs[i].table_oid;
+    out.attnum = from.query->outputs[i].attnum;
+  }
+  return out;
+}
+
+ScopeRelation RelationOf(const From& from, const parser::Alias& alias) {
+  ScopeRelation relation;
+  relation.alias = from.alias;
+  relation.table = from.table != nullptr ? from.table : from.view;
+  const catalog::TableDescriptor* table = relation.table.get();
+  if (table != nullptr && alias.name.empty()) relation.schema = table->schema;
+  for (size_t i = 0; i < from.columns.size(); ++i) {
+    if (table != nullptr && table->columns[i].hidden) continue;
+    relation.columns.push_back(ScopeColumnOf(from, table, i));
+  }
+  return relation;
+}
+
+// Shows a view's query the columns that the relation had when the view was defined.
+void PinColumns(Binder& binder, const From& from, const catalog::PinnedRelation& pinned,
+                ScopeRelation* relation) {
+  relation->columns.clear();
+  for (const catalog::PinnedColumn& column : pinned.columns) {
+    const int position = relation->table->ColumnPosition(column.id);
+    ScopeColumn shown;
+    if (position >= 0) {
+      shown = ScopeColumnOf(from, relation->table.get(), static_cast<size_t>(position));
+    } else {
+      // It was dropped, so the view does not read it; column aliases still count it.
+      shown.id = binder.NewColumn(nullptr, column.name);
+    }
+    shown.name = column.name;
+    relation->columns.push_back(std::move(shown));
+  }
+}
+
+void NoteRead(Binder& binder, const catalog::TablePtr& table, const From& from) {
+  binder.NoteTable(table);
+  RelationRead& read = binder.reads_.emplace_back();
+  read.table = table;
+  read.role = binder.check_as_;
+  for (const BoundColumn& column : from.columns) read.column_ids.push_back(column.id);
+}
+
+FromPtr ViewFrom(Binder& binder, const catalog::TablePtr& view, const std::string& alias,
+                 const Query* owner) {
+  FromPtr from = SubqueryFrom(binder, ExpandView(binder, *view), alias, owner);
+  if (from->columns.size() != view->visible_columns()) {
+    Fail("XX001", "the query of view \"" + view->name + "\" does not match its columns");
+  }
+  for (size_t i = 0; i < from->columns.size(); ++i) from->columns[i].name = view->columns[i].name;
+  from->view = view;
+  from->check_as = binder.check_as_;
+  NoteRead(binder, view, *from);
+  return from;
+}
+
+catalog::SequencePtr SequenceNamed(Binder& binder, const parser::RelationName& name) {
+  binder.CheckCatalogName(name);
+  if (!name.schema.empty()) {
+    return binder.catalog_.FindSequence(
+        name.schema == "pg_temp" ? binder.options_.temp_schema : name.schema, name.name);
+  }
+  for (const std::string& schema : binder.path()) {
+    if (binder.catalog_.FindTable(schema, name.name) != nullptr) break;
+    if (auto sequence = binder.catalog_.FindSequence(schema, name.name)) return sequence;
+  }
+  return nullptr;
+}
+
+FromPtr SequenceFrom(Binder& binder, const catalog::SequencePtr& sequence,
+                     const parser::RelationName& name, const Query* owner) {
+  auto from = std::make_unique<From>();
+  from->kind = FromKind::kSequence;
+  from->sequence = sequence;
+  from->columns = {{-1, "last_value", {sql::oid::kInt8, -1}},
+                   {-1, "log_cnt", {sql::oid::kInt8, -1}},
+                   {-1, "is_called", {sql::oid::kBool, -1}}};
+  for (BoundColumn& column : from->columns) column.id = binder.NewColumn(owner, column.name);
+  const std::string schema = name.schema.empty() ? "" : catalog::QuoteIdentifier(name.schema) + ".";
+  binder.out_->names.push_back(
+      {sql::oid::kRegclass, schema + catalog::QuoteIdentifier(name.name), sequence->oid});
+  binder.out_->privileges.push_back({sequence->oid, binder.check_as_, kNeedsSelect});
+  return from;
+}
+
+void RecordName(Binder& binder, const parser::FromTable& item, const From& from) {
+  if (!binder.defining_view_ || binder.view_ != nullptr) return;
+  NamedRelation named;
+  named.location = item.table.location;
+  named.name = item.table.name;
+  named.aliased = !item.alias.name.empty();
+  named.table = from.table != nullptr ? from.table : from.view;
+  named.oid = named.table != nullptr ? named.table->oid : from.sequence->oid;
+  for (const BoundColumn& column : from.columns) {
+    if (named.table != nullptr) named.column_ids.push_back(column.id);
+  }
+  binder.named_relations_.push_back(std::move(named));
+}
+
+FromPtr BindFromTable(Binder& binder, const parser::FromTable& item, Scope* scope, Query* query) {
+  if (FromPtr cte = BindCteReference(binder, item, scope, query)) return cte;
+  const catalog::PinnedRelation* pinned = FindPin(binder, item.table.location);
+  const std::string& alias = item.alias.name.empty() ? item.table.name : item.alias.name;
+  const catalog::SequencePtr sequence = pinned != nullptr
+                                            ? binder.catalog_.FindSequenceByOid(pinned->oid)
+                                            : SequenceNamed(binder, item.table);
+  FromPtr from;
+  if (sequence != nullptr) {
+    from = SequenceFrom(binder, sequence, item.table, query);
+    from->alias = alias;
+  } else {
+    const catalog::TablePtr table = pinned != nullptr ? binder.catalog_.FindTableByOid(pinned->oid)
+                                                      : binder.RequireTable(item.table);
+    if (table == nullptr) Fail("42P01", "relation \"" + item.table.name + "\" does not exist");
+    if (table->kind == catalog::RelationKind::kComposite) {
+      Fail("42809", "\"" + table->name + "\" is a composite type", item.location);
+    }
+    if (!table->view.populated && !binder.defining_view_) {
+      Fail("55000", "materialized view \"" + table->name + "\" has not been populated", -1,
+           "Use the REFRESH MATERIALIZED VIEW command.");
+    }
+    from = table->kind == catalog::RelationKind::kView
+               ? ViewFrom(binder, table, alias, query)
+               : binder.TableFrom(table, alias, nullptr, query);
+    binder.reads_.back().in_from = true;
+  }
+  RecordName(binder, item, *from);
+  ScopeRelation relation = RelationOf(*from, item.alias);
+  if (pinned != nullptr && sequence == nullptr) PinColumns(binder, *from, *pinned, &relation);
+  if (item.alias.name.empty() && !item.table.schema.empty() && item.table.schema != "pg_temp") {
+    relation.schema = item.table.schema;
+  }
+  ShowRelation(binder, std::move(relation), item.alias, scope, query, item.location);
+  return from;
+}
+
+FromPtr BindFromSubquery(Binder& binder, const parser::FromSubquery& item, Scope* scope,
+                         Query* query) {
+  if (item.alias.name.empty()) {
+    Fail("42601",
+         item.select->values.empty() ? "subquery in FROM must have an alias"
+                                     : "VALUES in FROM must have an alias",
+         item.location, "For example, FROM (SELECT ...) [AS] foo.");
+  }
+  // Without LATERAL it does not see the other items of FROM.
+  Scope hidden(scope->parent);
+  hidden.ctes = scope->ctes;
+  hidden.cte_limit = scope->cte_limit;
+  QueryPtr subquery = binder.BindSelect(*item.select, item.lateral ? scope : &hidden, false);
+  FromPtr from = SubqueryFrom(binder, std::move(subquery), item.alias.name, query);
+  binder.AddRelation(from.get(), item.alias, scope, query, item.location);
+  return from;
+}
 
 }  // namespace
 
-void Binder::AddRelation(From* from, const parser::Alias& alias, Scope* scope, const Query* owner,
-                         int location) {
-  ScopeRelation relation;
-  relation.alias = from->alias;
-  relation.table = from->table;
-  if (from->table != nullptr && alias.name.empty()) relation.schema = from->table->schema;
-  size_t visible = from->columns.size();
-  if (from->table != nullptr) visible = from->table->visible_columns();
-  if (alias.columns.size() > visible) {
+void ShowRelation(Binder& binder, ScopeRelation relation, const parser::Alias& alias, Scope* scope,
+                  const Query* owner, int location) {
+  if (alias.columns.size() > relation.columns.size()) {
     Fail("42P10",
-         "table \"" + from->alias + "\" has " + std::to_string(visible) +
+         "table \"" + relation.alias + "\" has " + std::to_string(relation.columns.size()) +
              " columns available but " + std::to_string(alias.columns.size()) +
-             " columns specified",
-         location);
+             " columns specified");
   }
   for (const ScopeRelation& other : scope->relations) {
     if (other.alias == relation.alias && !relation.alias.empty() &&
@@ -32,20 +198,30 @@ void Binder::AddRelation(From* from, const parser::Alias& alias, Scope* scope, c
       Fail("42712", "table name \"" + relation.alias + "\" specified more than once", location);
     }
   }
-  for (size_t i = 0; i < from->columns.size(); ++i) {
-    BoundColumn& column = from->columns[i];
-    if (from->table != nullptr && from->table->columns[i].hidden) continue;
+  for (size_t i = 0; i < relation.columns.size(); ++i) {
+    ScopeColumn& column = relation.columns[i];
     if (i < alias.columns.size()) column.name = alias.columns[i];
-    ScopeColumn entry{column.name, column.id, column.type, 0, 0};
-    if (from->table != nullptr) {
-      entry.table_oid = from->table->oid;
-      entry.attnum = static_cast<int16_t>(i + 1);
-    }
-    origins_[static_cast<size_t>(column.id)] = {owner, from->alias + "." + column.name};
-    relation.columns.push_back(entry);
-    scope->unqualified.push_back(entry);
+    binder.origins_[static_cast<size_t>(column.id)] = {owner, relation.alias + "." + column.name};
+    scope->unqualified.push_back(column);
   }
   scope->relations.push_back(std::move(relation));
+}
+
+FromPtr SubqueryFrom(Binder& binder, QueryPtr subquery, std::string alias, const Query* owner) {
+  auto from = std::make_unique<From>();
+  from->kind = FromKind::kSubquery;
+  from->alias = std::move(alias);
+  for (size_t i = 0; i < subquery->visible; ++i) {
+    const OutputColumn& output = subquery->outputs[i];
+    from->columns.push_back({binder.NewColumn(owner, output.name), output.name, output.type});
+  }
+  from->query = std::move(subquery);
+  return from;
+}
+
+void Binder::AddRelation(From* from, const parser::Alias& alias, Scope* scope, const Query* owner,
+                         int location) {
+  ShowRelation(*this, RelationOf(*from, alias), alias, scope, owner, location);
 }
 
 FromPtr Binder::TableFrom(const catalog::TablePtr& table, const std::string& alias, Scope* scope,
@@ -53,22 +229,14 @@ FromPtr Binder::TableFrom(const catalog::TablePtr& table, const std::string& ali
   auto from = std::make_unique<From>();
   from->kind = FromKind::kTable;
   from->table = table;
+  from->check_as = check_as_;
   from->alias = alias.empty() ? table->name : alias;
   for (const catalog::ColumnDescriptor& column : table->columns) {
-    from->columns.push_back({NewColumn(owner, from->alias + "." + column.name),
-                             column.name,
-                             {column.type_oid, column.typmod}});
+    from->columns.push_back(
+        {NewColumn(owner, from->alias + "." + column.name), column.name, column.type()});
   }
-  NoteTable(table);
-  RelationRead& read = reads_.emplace_back();
-  read.table = table;
-  read.role = check_as_;
-  for (const BoundColumn& column : from->columns) read.column_ids.push_back(column.id);
-  if (scope != nullptr) {
-    parser::Alias a;
-    a.name = alias;
-    AddRelation(from.get(), a, scope, owner, -1);
-  }
+  NoteRead(*this, table, *from);
+  if (scope != nullptr) AddRelation(from.get(), {alias, {}}, scope, owner, -1);
   return from;
 }
 
@@ -80,294 +248,15 @@ void Binder::BindFromList(const std::vector<parser::FromPtr>& list, Scope* scope
 FromPtr Binder::BindFrom(const parser::FromItem& item, Scope* scope, Query* query) {
   switch (item.kind) {
     case parser::FromKind::kTable:
-      return BindFromTable(static_cast<const parser::FromTable&>(item), scope, query);
+      return BindFromTable(*this, static_cast<const parser::FromTable&>(item), scope, query);
     case parser::FromKind::kSubquery:
-      return BindFromSubquery(static_cast<const parser::FromSubquery&>(item), scope, query);
+      return BindFromSubquery(*this, static_cast<const parser::FromSubquery&>(item), scope, query);
     case parser::FromKind::kFunction:
-      return BindFromFunction(static_cast<const parser::FromFunction&>(item), scope, query);
+      return BindFromFunction(*this, static_cast<const parser::FromFunction&>(item), scope, query);
     case parser::FromKind::kJoin:
-      return BindFromJoin(static_cast<const parser::FromJoin&>(item), scope, query);
+      return BindFromJoin(*this, static_cast<const parser::FromJoin&>(item), scope, query);
   }
   Unsupported("this kind of FROM item", item.location);
-}
-
-CteEntry* Binder::FindCte(const std::string& name, Scope* scope, Scope** found_in) {
-  for (Scope* s = scope; s != nullptr; s = s->parent) {
-    if (s->ctes == nullptr) continue;
-    for (size_t i = 0; i < s->cte_limit; ++i) {
-      if ((*s->ctes)[i].table->name == name) {
-        *found_in = s;
-        return &(*s->ctes)[i];
-      }
-    }
-  }
-  return nullptr;
-}
-
-FromPtr Binder::BindFromTable(const parser::FromTable& item, Scope* scope, Query* query) {
-  if (item.table.schema.empty()) {
-    Scope* cte_scope = nullptr;
-    CteEntry* cte = FindCte(item.table.name, scope, &cte_scope);
-    if (cte != nullptr) return BindCte(item, cte, cte_scope, scope, query);
-  }
-  auto table = RequireTable(item.table);
-  FromPtr from = TableFrom(table, item.alias.name, nullptr, query);
-  reads_.back().in_from = true;
-  AddRelation(from.get(), item.alias, scope, query, item.location);
-  return from;
-}
-
-// A WITH query is bound anew at each reference. That is the same as running it once, unless it
-// calls a volatile function.
-FromPtr Binder::BindCte(const parser::FromTable& item, CteEntry* entry, Scope* cte_scope,
-                        Scope* scope, Query* query) {
-  const parser::CommonTable& table = *entry->table;
-  // The body sees the WITH queries before it, and what its own query's outside sees.
-  Scope body(cte_scope->parent);
-  body.ctes = cte_scope->ctes;
-  body.cte_limit = static_cast<size_t>(entry - cte_scope->ctes->data());
-  const int volatile_before = volatile_calls_;
-  auto from = std::make_unique<From>();
-  from->kind = FromKind::kSubquery;
-  from->alias = item.alias.name.empty() ? table.name : item.alias.name;
-  from->query = BindSelect(static_cast<const parser::SelectStmt&>(*table.statement), &body, false);
-  if (++entry->references > 1 && volatile_calls_ != volatile_before) {
-    Unsupported("a WITH query that calls a volatile function and is used more than once",
-                item.location);
-  }
-  if (table.columns.size() > from->query->visible) {
-    Fail("42P10",
-         "WITH query \"" + table.name + "\" has " + std::to_string(from->query->visible) +
-             " columns available but " + std::to_string(table.columns.size()) +
-             " columns specified",
-         table.location);
-  }
-  for (size_t i = 0; i < from->query->visible; ++i) {
-    const OutputColumn& output = from->query->outputs[i];
-    const std::string name = i < table.columns.size() ? table.columns[i] : output.name;
-    from->columns.push_back({NewColumn(query, name), name, output.type});
-    KeepFields(output, from->columns.back().id);
-  }
-  AddRelation(from.get(), item.alias, scope, query, item.location);
-  return from;
-}
-
-FromPtr Binder::BindFromSubquery(const parser::FromSubquery& item, Scope* scope, Query* query) {
-  if (item.alias.name.empty()) {
-    Fail("42601",
-         item.select->values.empty() ? "subquery in FROM must have an alias"
-                                     : "VALUES in FROM must have an alias",
-         item.location, "For example, FROM (SELECT ...) [AS] foo.");
-  }
-  auto from = std::make_unique<From>();
-  from->kind = FromKind::kSubquery;
-  from->alias = item.alias.name;
-  from->lateral = item.lateral;
-  if (item.lateral) {
-    from->query = BindSelect(*item.select, scope, false);
-  } else {
-    // It sees WITH queries of this level, but not the other items of FROM.
-    Scope hidden(scope->parent);
-    hidden.ctes = scope->ctes;
-    hidden.cte_limit = scope->cte_limit;
-    from->query = BindSelect(*item.select, &hidden, false);
-  }
-  for (size_t i = 0; i < from->query->visible; ++i) {
-    const OutputColumn& output = from->query->outputs[i];
-    from->columns.push_back({NewColumn(query, output.name), output.name, output.type});
-    KeepFields(output, from->columns.back().id);
-  }
-  AddRelation(from.get(), item.alias, scope, query, item.location);
-  return from;
-}
-
-void Binder::KeepFields(const OutputColumn& output, int id) {
-  const bool passed_on = output.expr != nullptr && output.expr->kind == sql::ExprKind::kColumn;
-  const auto known = passed_on ? fields_.find(static_cast<int>(output.expr->slot)) : fields_.end();
-  if (known != fields_.end()) {
-    fields_[id] = known->second;
-  } else if (!output.fields.empty()) {
-    fields_[id] = output.fields;
-  }
-}
-
-void Binder::FillTableFunction(const parser::FunctionCall& call, const std::string& name,
-                               Scope* scope, From* from) {
-  from->args = BindExprs(call.args, scope, Clause::kFunctionArgs);
-  std::vector<sql::TypeOid> types;
-  for (const ExprPtr& arg : from->args) types.push_back(arg->type.oid);
-  const auto resolved = Check(sql::ResolveFunction(name, types), call.location);
-  from->function = resolved.function;
-  from->arg_types = resolved.arg_types;
-  for (size_t i = 0; i < from->args.size(); ++i) {
-    from->args[i] = Check(sql::Coerce(std::move(from->args[i]), {resolved.arg_types[i], -1},
-                                      sql::CastContext::kImplicit),
-                          call.location);
-  }
-  from->lateral = true;
-  for (const auto& column : sql::TableFunctionColumns(*resolved.function, resolved.result)) {
-    from->columns.push_back({-1, column.name, column.type});
-  }
-}
-
-// unnest(a, b) in FROM: each array is a column.
-void Binder::FillUnnest(const parser::FunctionCall& call, Scope* scope, From* from) {
-  from->args = BindExprs(call.args, scope, Clause::kFunctionArgs);
-  for (ExprPtr& arg : from->args) {
-    const sql::TypeOid given[] = {arg->type.oid};
-    const auto resolved = Check(sql::ResolveFunction("unnest", given), call.location);
-    from->function = resolved.function;
-    from->arg_types.push_back(resolved.arg_types[0]);
-    arg =
-        Check(sql::Coerce(std::move(arg), {resolved.arg_types[0], -1}, sql::CastContext::kImplicit),
-              call.location);
-    from->columns.push_back({-1, "unnest", {resolved.result, -1}});
-  }
-  from->lateral = true;
-}
-
-FromPtr Binder::BindFromFunction(const parser::FromFunction& item, Scope* scope, Query* query) {
-  if (!item.column_definitions.empty()) {
-    Unsupported("a column definition list", item.location);
-  }
-  if (item.function->kind != parser::ExprKind::kFunction) {
-    Unsupported("this expression in FROM", item.location);
-  }
-  const auto& call = static_cast<const parser::FunctionCall&>(*item.function);
-  const std::string name = call.sql_value_function ? call.name[0] : FunctionName(call);
-  auto from = std::make_unique<From>();
-  from->kind = FromKind::kFunction;
-  from->alias = item.alias.name.empty() ? call.name.back() : item.alias.name;
-  from->ordinality = item.ordinality;
-  if (call.name == parser::QualifiedName{"unnest"} && call.args.size() > 1) {
-    FillUnnest(call, scope, from.get());
-  } else if (!call.sql_value_function && sql::IsTableFunction(name)) {
-    FillTableFunction(call, name, scope, from.get());
-    // A function with one column gives it the alias's name.
-    if (from->columns.size() == 1) from->columns[0].name = from->alias;
-  } else {
-    from->scalar = ResolveUnknown(BindFunction(call, scope, Clause::kFunctionArgs));
-    from->lateral = true;
-    from->columns.push_back({-1, from->alias, from->scalar->type});
-  }
-  if (item.ordinality) from->columns.push_back({-1, "ordinality", {oid::kInt8, -1}});
-  for (BoundColumn& column : from->columns) column.id = NewColumn(query, column.name);
-  AddRelation(from.get(), item.alias, scope, query, item.location);
-  return from;
-}
-
-FromPtr Binder::BindFromJoin(const parser::FromJoin& item, Scope* scope, Query* query) {
-  auto join = std::make_unique<From>();
-  join->kind = FromKind::kJoin;
-  join->join = item.type;
-  if (!item.alias.name.empty()) Unsupported("an alias of a join", item.location);
-  // ON sees the two sides only, so names are found in a scope of their own first.
-  Scope inner(scope->parent);
-  inner.ctes = scope->ctes;
-  inner.cte_limit = scope->cte_limit;
-  inner.relations = scope->relations;  // for LATERAL and for duplicate aliases
-  inner.unqualified = scope->unqualified;
-  const size_t before_relations = inner.relations.size();
-  const size_t before_columns = inner.unqualified.size();
-  join->left = BindFrom(*item.left, &inner, query);
-  const size_t middle = inner.unqualified.size();
-  join->right = BindFrom(*item.right, &inner, query);
-  if ((item.type == parser::JoinType::kRight || item.type == parser::JoinType::kFull) &&
-      join->right->lateral) {
-    std::set<int> used, left;
-    DefinedColumns(*join->left, &left);
-    ForEachExpr(join->right.get(), [&](ExprPtr* e) { CollectColumns(*out_, **e, &used); });
-    for (int id : used) {
-      if (left.count(id) > 0) Unsupported("LATERAL in a RIGHT or FULL JOIN", item.location);
-    }
-  }
-  if (item.natural || !item.using_columns.empty()) {
-    MergeUsing(item, before_columns, middle, join.get(), &inner);
-  }
-  if (item.on != nullptr) {
-    Scope on(scope->parent);
-    on.ctes = scope->ctes;
-    on.cte_limit = scope->cte_limit;
-    on.relations.assign(inner.relations.begin() + static_cast<long>(before_relations),
-                        inner.relations.end());
-    on.unqualified.assign(inner.unqualified.begin() + static_cast<long>(before_columns),
-                          inner.unqualified.end());
-    join->on = BindPredicate(*item.on, &on, Clause::kOn);
-  }
-  scope->relations = std::move(inner.relations);
-  scope->unqualified = std::move(inner.unqualified);
-  return join;
-}
-
-// JOIN USING and NATURAL: the named columns are equal, and * and bare names see one of each pair
-// (the side that is never NULL-extended).
-void Binder::MergeUsing(const parser::FromJoin& item, size_t left_begin, size_t right_begin,
-                        From* join, Scope* scope) {
-  auto& columns = scope->unqualified;
-  const std::vector<ScopeColumn> left(columns.begin() + static_cast<long>(left_begin),
-                                      columns.begin() + static_cast<long>(right_begin));
-  const std::vector<ScopeColumn> right(columns.begin() + static_cast<long>(right_begin),
-                                       columns.end());
-  const auto count = [](const std::vector<ScopeColumn>& side, const std::string& name) {
-    return std::count_if(side.begin(), side.end(),
-                         [&](const ScopeColumn& c) { return c.name == name; });
-  };
-  std::vector<std::string> names = item.using_columns;
-  if (item.natural) {
-    for (const ScopeColumn& column : left) {
-      if (count(right, column.name) > 0) names.push_back(column.name);
-    }
-  }
-  std::vector<ScopeColumn> merged;
-  std::vector<ExprPtr> equalities;
-  std::set<std::string> seen;
-  for (const std::string& name : names) {
-    if (!seen.insert(name).second) {
-      Fail("42701", "column name \"" + name + "\" appears more than once in USING clause",
-           item.location);
-    }
-    for (const auto& [side, text] : {std::pair{&left, "left"}, std::pair{&right, "right"}}) {
-      if (count(*side, name) == 0) {
-        Fail("42703",
-             "column \"" + name + "\" specified in USING clause does not exist in " + text +
-                 " table",
-             item.location);
-      }
-      if (count(*side, name) > 1) {
-        Fail("42702",
-             "common column name \"" + name + "\" appears more than once in " + text + " table",
-             item.location);
-      }
-    }
-    const auto by_name = [&](const ScopeColumn& c) { return c.name == name; };
-    const ScopeColumn l = *std::find_if(left.begin(), left.end(), by_name);
-    const ScopeColumn r = *std::find_if(right.begin(), right.end(), by_name);
-    if (item.type == parser::JoinType::kFull) {
-      Unsupported("FULL JOIN with USING or NATURAL", item.location);
-    }
-    ExprPtr sides[] = {ReadColumn(l, item.location), ReadColumn(r, item.location)};
-    const sql::TypeOid types[] = {sides[0]->type.oid, sides[1]->type.oid};
-    const sql::TypeOid common = Check(sql::CommonType(types, "JOIN/USING"), item.location);
-    equalities.push_back(
-        Check(sql::BuildOperator("=", std::move(sides[0]), std::move(sides[1])), item.location));
-    // An inner join shows the side that is not converted, be it only from numeric(10,2) to numeric.
-    const int32_t typmod =
-        types[0] == types[1] && l.type.typmod == r.type.typmod ? l.type.typmod : -1;
-    const sql::Type shown{common, typmod};
-    const bool inner = item.type == parser::JoinType::kInner;
-    const bool takes_right =
-        inner ? l.type != shown && r.type == shown : item.type == parser::JoinType::kRight;
-    merged.push_back(takes_right ? r : l);
-    merged.back().read_as = common;
-  }
-  columns.resize(left_begin);
-  columns.insert(columns.end(), merged.begin(), merged.end());
-  for (const auto* side : {&left, &right}) {
-    for (const ScopeColumn& column : *side) {
-      if (seen.count(column.name) == 0) columns.push_back(column);
-    }
-  }
-  if (!equalities.empty()) join->on = sql::MakeAnd(std::move(equalities));
 }
 
 }  // namespace borealis::binder

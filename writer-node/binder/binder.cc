@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
-#include "writer-node/binder/binder_impl.h"
+#include "writer-node/binder/bind_expr.h"
+#include "writer-node/binder/bind_modify.h"
+#include "writer-node/binder/bind_query.h"
 #include "writer-node/binder/guard.h"
+#include "writer-node/catalog/view_definition.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
@@ -123,20 +126,15 @@ void Binder::NoteType(sql::TypeOid type, int location) {
   if (std::find(out_->types.begin(), out_->types.end(), type) == out_->types.end()) {
     out_->types.push_back(type);
   }
-  if (location >= 0 && view_depth_ == 0) named_types_[location] = type;
+  if (location >= 0 && view_ == nullptr) named_types_[location] = type;
 }
 
 sql::TypeOid Binder::PinnedType(int location) const {
-  const auto found = pinned_types_.find(location);
-  return found == pinned_types_.end() ? 0 : found->second;
-}
-
-Scope* Binder::BindWith(const std::vector<parser::CommonTable>& with, Scope* outer) {
-  Scope& scope = with_scopes_.emplace_back(outer);
-  scope.ctes = &with_lists_.emplace_back();
-  for (const parser::CommonTable& table : with) scope.ctes->push_back({&table, 0});
-  scope.cte_limit = with.size();
-  return &scope;
+  if (view_ == nullptr) return 0;
+  for (const catalog::PinnedType& type : view_->types) {
+    if (static_cast<int>(type.offset) == location) return type.oid;
+  }
+  return 0;
 }
 
 void Binder::NoteReads() {
@@ -146,35 +144,27 @@ void Binder::NoteReads() {
   for (const RelationRead& read : reads_) {
     RequiredPrivilege needed{read.table->oid, read.role, kNeedsSelect};
     for (size_t i = 0; i < read.column_ids.size(); ++i) {
-      if (used.count(read.column_ids[i]) > 0) needed.columns.push_back(read.table->columns[i].id);
+      const catalog::ColumnDescriptor& column = read.table->columns[i];
+      if (used.count(read.column_ids[i]) > 0 && !column.hidden) needed.columns.push_back(column.id);
     }
     if (read.in_from || !needed.columns.empty()) out_->privileges.push_back(std::move(needed));
   }
 }
 
 void Binder::BindStatement(const parser::Statement& statement) {
-  switch (statement.kind) {
-    case parser::StatementKind::kSelect:
-      out_->select = BindSelect(static_cast<const parser::SelectStmt&>(statement), nullptr, false);
-      return;
-    case parser::StatementKind::kInsert:
-      BindInsert(static_cast<const parser::InsertStmt&>(statement));
-      return;
-    case parser::StatementKind::kUpdate:
-      BindUpdate(static_cast<const parser::UpdateStmt&>(statement));
-      return;
-    case parser::StatementKind::kDelete:
-      BindDelete(static_cast<const parser::DeleteStmt&>(statement));
-      return;
-    default:
-      Fail("XX000", "the binder was given a statement that it does not bind");
+  if (statement.kind == parser::StatementKind::kSelect) {
+    out_->select = BindSelect(static_cast<const parser::SelectStmt&>(statement), nullptr, false);
+  } else {
+    out_->modify = BindModify(*this, statement, nullptr);
   }
 }
 
 std::unique_ptr<Statement> Binder::Finish() {
   for (sql::TypeOid type : param_types_) {
-    out_->param_types.push_back({type == sql::oid::kUnknown ? sql::oid::kText : type, -1});
+    out_->param_types.push_back(
+        TypeOfOid(*this, type == sql::oid::kUnknown ? sql::oid::kText : type));
   }
+  InlineCommonTables(*this);
   NoteReads();
   out_->calls_volatile = volatile_calls_ > 0;
   return std::move(out_);

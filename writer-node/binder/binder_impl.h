@@ -7,6 +7,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,10 @@
 #include "common/sql/coerce.h"
 #include "writer-node/binder/binder.h"
 #include "writer-node/binder/bound_walk.h"
+
+namespace borealis::catalog {
+struct PinnedQuery;
+}
 
 namespace borealis::binder {
 
@@ -81,11 +86,33 @@ struct ScopeRelation {
   std::string schema;  // of a table without an alias: it may be named schema.table too
   catalog::TablePtr table;
   std::vector<ScopeColumn> columns;
+  bool scalar = false;  // a function that returns no row type: its whole row is its one column
+  // On the nullable side of an outer join: a column that is NULL only in the rows that it adds.
+  int present = -1;
 };
 
+struct Scope;
+
+// A WITH query while its statement is bound.
 struct CteEntry {
+  enum class State : uint8_t { kPending, kBinding, kRecursiveTerm, kBound };
   const parser::CommonTable* table = nullptr;
+  State state = State::kPending;
+  Scope* scope = nullptr;  // what its body sees
+  CommonTable* bound = nullptr;
+  std::vector<BoundColumn> columns;  // without ids
+  bool may_inline = false;
   int references = 0;
+  From* reader = nullptr;  // the last of them
+  int work_table = -1;
+  const From* self_reference = nullptr;
+  int self_location = -1;
+};
+
+// An item of the WINDOW clause.
+struct NamedWindow {
+  const parser::WindowSpec* spec = nullptr;
+  std::shared_ptr<const Window> window;  // shared, so that scopes can be copied
 };
 
 // What names mean at one level of query.
@@ -99,7 +126,7 @@ struct Scope {
   std::vector<CteEntry>* ctes = nullptr;  // visible from here inwards
   size_t cte_limit = 0;                   // the first so many of them
   Query* query = nullptr;                 // where aggregates go; null where none are allowed
-  bool in_aggregate = false;
+  std::vector<NamedWindow> windows;
 };
 
 struct FoundColumn {
@@ -107,10 +134,14 @@ struct FoundColumn {
   Scope* scope = nullptr;
 };
 
+enum class ColumnRole : uint8_t { kPlain, kAggregate, kWindow, kSetCall };
+
 // What the binder knows of each column number.
 struct ColumnOrigin {
   const Query* owner = nullptr;  // of FROM columns: the query whose FROM it is
   std::string text;              // "t.a"
+  ColumnRole role = ColumnRole::kPlain;
+  const Query* computed_by = nullptr;  // of the other roles
 };
 
 // The schemas in which names are looked for: pg_catalog first unless it is named.
@@ -124,6 +155,16 @@ struct RelationRead {
   catalog::Oid role = 0;
   std::vector<int> column_ids;  // parallel to the table's columns
   bool in_from = false;         // false: a target, which needs SELECT only if a column is read
+};
+
+// A relation that the query of a new view names.
+struct NamedRelation {
+  int location = -1;
+  catalog::Oid oid = 0;
+  std::string name;
+  bool aliased = false;
+  catalog::TablePtr table;  // null for a sequence
+  std::vector<int> column_ids;
 };
 
 class Binder {
@@ -152,10 +193,6 @@ class Binder {
   // Unknown becomes text.
   ExprPtr ResolveUnknown(ExprPtr expr);
 
-  // bind_dml.cc
-  void BindCopyFrom(const parser::CopyStmt& copy, const catalog::TablePtr& table,
-                    const std::vector<int>& positions);
-
   Statement* statement() { return out_.get(); }
 
   // bind_names.cc
@@ -173,7 +210,6 @@ class Binder {
   ExprPtr BindCast(const parser::CastExpr& cast, Scope* scope, Clause clause);
   ExprPtr CastTo(ExprPtr expr, sql::Type type, int location);
   ExprPtr BindOperatorExpr(const parser::OperatorExpr& op, Scope* scope, Clause clause);
-  ExprPtr BindRowComparison(const parser::OperatorExpr& op, Scope* scope, Clause clause);
   ExprPtr CompareRows(std::string_view op, std::vector<ExprPtr> left, std::vector<ExprPtr> right,
                       int location);
   ExprPtr BindBetween(const parser::BetweenExpr& between, Scope* scope, Clause clause);
@@ -191,78 +227,29 @@ class Binder {
   ExprPtr BindValueFunction(const parser::FunctionCall& call);
   ExprPtr BindAggregate(const parser::FunctionCall& call, const std::string& name, Scope* scope,
                         Clause clause);
-  void CheckAggregateLevel(const AggregateSpec& spec, Scope* scope, int location);
   std::string FunctionName(const parser::FunctionCall& call);
 
   // bind_from.cc
   void BindFromList(const std::vector<parser::FromPtr>& list, Scope* scope, Query* query,
                     std::vector<FromPtr>* out);
   FromPtr BindFrom(const parser::FromItem& item, Scope* scope, Query* query);
-  FromPtr BindFromTable(const parser::FromTable& item, Scope* scope, Query* query);
-  FromPtr BindFromSubquery(const parser::FromSubquery& item, Scope* scope, Query* query);
-  FromPtr BindFromFunction(const parser::FromFunction& item, Scope* scope, Query* query);
-  FromPtr BindFromJoin(const parser::FromJoin& item, Scope* scope, Query* query);
-  FromPtr BindCte(const parser::FromTable& item, CteEntry* entry, Scope* cte_scope, Scope* scope,
-                  Query* query);
-  void FillTableFunction(const parser::FunctionCall& call, const std::string& name, Scope* scope,
-                         From* from);
-  void FillUnnest(const parser::FunctionCall& call, Scope* scope, From* from);
-  // Column `id` of FROM is this output of a sub-select: its fields are found again.
-  void KeepFields(const OutputColumn& output, int id);
   FromPtr TableFrom(const catalog::TablePtr& table, const std::string& alias, Scope* scope,
                     const Query* owner);
   void AddRelation(From* from, const parser::Alias& alias, Scope* scope, const Query* owner,
                    int location);
-  void MergeUsing(const parser::FromJoin& item, size_t left_begin, size_t right_begin, From* join,
-                  Scope* scope);
-  CteEntry* FindCte(const std::string& name, Scope* scope, Scope** found_in);
 
-  // bind_query.cc
+  // bind_query.cc, bind_set_op.cc
+  // With `keep_unknown`, untyped literals among the outputs wait for CoerceOutputs.
   QueryPtr BindSelect(const parser::SelectStmt& select, Scope* outer, bool keep_unknown);
-  void BindPlain(const parser::SelectStmt& select, Scope* scope, Query* query, bool keep_unknown);
-  void BindTargets(const parser::SelectStmt& select, Scope* scope, Query* query);
-  void BindValuesClause(const parser::SelectStmt& select, Scope* scope, Query* query,
-                        bool keep_unknown);
-  void BindSetOperation(const parser::SelectStmt& select, Scope* scope, Query* query,
-                        bool keep_unknown);
-  void BindGroupBy(const parser::SelectStmt& select, Scope* scope, Query* query);
-  void AddDependentKeys(Scope* scope, Query* query);
-  void Regroup(Query* query);
-  void RegroupExpr(ExprPtr* expr, const Query* query, bool in_subquery);
-  void BindOrderBy(const parser::SelectStmt& select, Scope* scope, Query* query);
-  int FindOutput(const parser::Expr& expr, Scope* scope, Query* query, const char* clause,
-                 bool may_add);
-  void BindDistinctOn(const parser::SelectStmt& select, Scope* scope, Query* query);
-  void BindLimit(const parser::SelectStmt& select, Scope* scope, Query* query);
-  void BindLocking(const parser::SelectStmt& select, Scope* scope, Query* query);
-  bool BindSetReturningTarget(const parser::Target& target, Scope* scope, Query* query,
-                              OutputColumn* out);
-  const From& SetReturningItem(const parser::FunctionCall& call, const std::string& name,
-                               Scope* scope, Query* query);
   void CoerceOutputs(Query* query, const std::vector<sql::Type>& types);
 
   // bind_dml.cc
   void BindInsert(const parser::InsertStmt& insert);
-  void BindInsertSource(const parser::InsertStmt& insert, const std::vector<int>& positions,
-                        Scope* scope, BoundInsert* out);
-  void BindInsertRows(const parser::InsertStmt& insert, const std::vector<int>& positions,
-                      Scope* scope, BoundInsert* out);
-  void FillDefaults(BoundInsert* out);
-  void BindOnConflict(const parser::InsertStmt& insert, BoundInsert* out);
-  IndexId ConflictIndex(const parser::OnConflict& conflict, const catalog::TableDescriptor& table);
   void BindUpdate(const parser::UpdateStmt& update);
   void BindDelete(const parser::DeleteStmt& remove);
-  std::vector<std::pair<int, ExprPtr>> BindSetClause(const std::vector<parser::Target>& set,
-                                                     const catalog::TableDescriptor& table,
-                                                     Scope* scope);
-  std::vector<OutputColumn> BindReturning(const std::vector<parser::Target>& list, Scope* scope);
-  std::vector<BoundCheck> BindChecks(const catalog::TablePtr& table,
-                                     const std::vector<BoundColumn>& columns);
   std::vector<BoundColumn> NewRow(const catalog::TableDescriptor& table, const std::string& alias);
   void AddRowRelation(const catalog::TablePtr& table, const std::string& alias,
                       const std::vector<BoundColumn>& columns, Scope* scope, bool unqualified);
-  catalog::TablePtr TargetTable(const parser::RelationName& name);
-  void NoteForeignKeys(const catalog::TablePtr& table);
 
   int NewColumn(const Query* owner, std::string text);
   void NoteTable(const catalog::TablePtr& table);
@@ -282,15 +269,19 @@ class Binder {
   std::vector<std::string> path_;  // effective
   std::unique_ptr<Statement> out_;
   std::vector<ColumnOrigin> origins_;  // by column number
-  // By number, of columns that hold a function's row as one value.
-  std::map<int, std::vector<sql::TableFunctionColumn>> fields_;
   std::vector<sql::TypeOid> param_types_;
   int volatile_calls_ = 0;
   std::vector<RelationRead> reads_;
   catalog::Oid check_as_ = 0;  // the owner of the view that is being expanded
-  int view_depth_ = 0;
-  std::map<int, sql::TypeOid> named_types_;  // by location
-  std::map<int, sql::TypeOid> pinned_types_;
+  const catalog::PinnedQuery* view_ = nullptr;  // its definition
+  std::vector<catalog::Oid> open_views_;
+  bool defining_view_ = false;
+  std::vector<NamedRelation> named_relations_;  // of the view that is being defined
+  std::map<int, sql::TypeOid> named_types_;     // by location
+  int locking_clauses_ = 0;
+  uintptr_t stack_top_ = 0;
+  std::set<int> unstarred_;  // columns that "*" leaves out
+  std::vector<const CteEntry*> open_ctes_;
   std::list<Scope> with_scopes_;
   std::list<std::vector<CteEntry>> with_lists_;
   sql::ScopedParamTyper typer_;

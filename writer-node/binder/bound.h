@@ -29,16 +29,12 @@ struct NamedObject {
   uint32_t oid = 0;
 };
 
-struct BoundModify;
-
 // A query, or a statement that changes rows.
 struct Statement {
   QueryPtr select;
-  std::unique_ptr<BoundInsert> insert;
-  std::unique_ptr<BoundUpdate> update;
-  std::unique_ptr<BoundDelete> remove;
   std::shared_ptr<BoundModify> modify;
   std::vector<Subquery> subqueries;
+  std::vector<std::unique_ptr<CommonTable>> ctes;  // of all levels
   std::vector<sql::Type> param_types;  // $1..$n
   int next_column_id = 0;              // ids below are taken
   std::vector<std::string> search_path;
@@ -51,8 +47,6 @@ struct Statement {
   std::vector<catalog::TablePtr> tables;
   TableId changed;                                  // 0: none
   std::vector<catalog::InboundForeignKey> inbound;  // of the changed table
-  std::vector<catalog::TablePtr> outbound_parents;  // parallel to the changed table's constraints;
-                                                    // null where it is no foreign key
 };
 
 }  // namespace borealis::binder

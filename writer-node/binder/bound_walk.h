@@ -2,23 +2,45 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 
 #include "writer-node/binder/bound.h"
 
 namespace borealis::binder {
 
-// Calls for each expression that the query holds: its clauses, its FROM items, its set operation's
-// sides and sub-selects in FROM. Not sub-selects in expressions: those are met as kSubplan nodes.
-void ForEachExpr(Query* query, const std::function<void(ExprPtr*)>& fn);
-void ForEachExpr(From* from, const std::function<void(ExprPtr*)>& fn);
+using ExprVisitor = std::function<void(ExprPtr*)>;
 
-// The numbers of all columns read anywhere in the expression or query, sub-selects included.
+// Calls `fn` for each expression that the query holds: its clauses, its FROM items, its WITH
+// queries, its set operation's sides and sub-selects in FROM. Sub-selects in expressions are not
+// entered: those are met as kSubplan nodes.
+void ForEachExpr(Query* query, const ExprVisitor& fn);
+void ForEachExpr(From* from, const ExprVisitor& fn);
+void ForEachExpr(AggregateSpec* aggregate, const ExprVisitor& fn);
+void ForEachExpr(Window* window, const ExprVisitor& fn);
+
+// Calls `fn` for each node of the expression and of its sub-selects.
+void VisitDeep(const Statement& statement, const sql::Expr& expr,
+               const std::function<void(const sql::Expr&)>& fn);
+// The same for columns only.
+void VisitColumns(const Statement& statement, const sql::Expr& expr,
+                  const std::function<void(const sql::Expr&)>& fn);
+
+// Adds the numbers of all columns read anywhere in it, sub-selects included.
 void CollectColumns(const Statement& statement, const sql::Expr& expr, std::set<int>* out);
 void CollectColumns(const Statement& statement, Query* query, std::set<int>* out);
 void CollectColumns(Statement* statement, std::set<int>* out);
-// The numbers of all columns that a query's or item's own FROM, aggregates and group keys make.
-void DefinedColumns(const Query& query, std::set<int>* out);
+
+// Adds the numbers of the columns that the item shows to its query.
 void DefinedColumns(const From& from, std::set<int>* out);
+
+// Returns the columns that it reads but does not make itself, with their types.
+std::map<int, sql::Type> OuterColumns(const Statement& statement, const Query* query);
+std::map<int, sql::Type> OuterColumns(const Statement& statement, const From& from);
+std::map<int, sql::Type> OuterColumns(const Statement& statement, const sql::Expr& expr);
+
+// Returns whether it or one of its sub-selects calls a volatile function.
+bool CallsVolatile(const Statement& statement, const sql::Expr& expr);
+bool CallsVolatile(const Statement& statement, const From& from);
 
 }  // namespace borealis::binder

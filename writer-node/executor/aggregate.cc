@@ -1,160 +1,217 @@
 // Grouping by hash, and aggregates with DISTINCT, FILTER and ORDER BY.
-#include <algorithm>
-#include <unordered_map>
-#include <unordered_set>
+#include "writer-node/executor/aggregate.h"
 
-#include "common/sql/functions.h"
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "writer-node/executor/operators.h"
 #include "writer-node/executor/sort.h"
+#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
-
 namespace {
 
-// Counts, sums and their like stay as small as they are.
-bool KeepsValues(sql::AggregateKind kind) {
-  using K = sql::AggregateKind;
-  return kind == K::kMin || kind == K::kMax || kind == K::kStringAgg || kind == K::kArrayAgg;
-}
+constexpr size_t kCallStateBytes = 128;
+
+// One aggregate call, with what all of its groups share.
+struct PreparedCall {
+  PreparedCall(ExecState* state, const planner::AggregateCall& planned)
+      : call(planned), factory(state, planned), types(TypesOf(planned.order_by)) {
+    for (const sql::ExprPtr& arg : call.args) types.push_back(arg->type);
+  }
+
+  const planner::AggregateCall& call;
+  AggregateFactory factory;
+  std::vector<sql::Type> types;  // of `values`
+  // Of the current input row: whether it passes FILTER, and its sort keys and arguments.
+  bool passes = false;
+  Row values;
+};
 
 // One aggregate call over one group.
 class CallState {
  public:
-  CallState(const planner::AggregateCall& call)
-      : call_(call),
-        state_(sql::MakeAggregateState(*call.aggregate, call.arg_types)),
-        seen_(0, RowHash(), RowEqual(TypesOf(call.args))) {}
-
-  // Answers by how many bytes the state grew.
-  SqlResult<size_t> Add(ExecState* exec, const Row& input) {
-    size_t bytes = 0;
-    SQL_ASSIGN_OR_RETURN(bool passes, exec->Passes(call_.filter, input));
-    if (!passes) return bytes;
-    Row args;
-    for (const auto& arg : call_.args) {
-      SQL_ASSIGN_OR_RETURN(Datum value, exec->Eval(*arg, input));
-      args.push_back(std::move(value));
-    }
-    if (call_.distinct) {
-      if (!seen_.insert(args).second) return bytes;
-      bytes += MemoryOf(args);
-    }
-    if (call_.order_keys.empty()) {
-      SQL_RETURN_IF_ERROR(state_->Add(args.data()));
-      return bytes + Growth();
-    }
-    Row keyed;
-    for (const auto& key : call_.order_by) {
-      SQL_ASSIGN_OR_RETURN(Datum value, exec->Eval(*key, input));
-      keyed.push_back(std::move(value));
-    }
-    keyed.insert(keyed.end(), args.begin(), args.end());
-    bytes += MemoryOf(keyed);
-    ordered_.push_back(std::move(keyed));
-    return bytes;
+  explicit CallState(const PreparedCall& prepared) : state_(prepared.factory.Make()) {
+    // The sort keys follow from the arguments, so they change nothing about what is distinct.
+    if (prepared.call.distinct) seen_ = std::make_unique<RowSet>(MakeRowSet(prepared.types));
   }
 
-  SqlResult<Datum> Finish(ExecState* exec) {
-    if (!ordered_.empty()) {
-      std::vector<sql::TypeOid> types = TypesOf(call_.order_by);
-      for (const auto& arg : call_.args) types.push_back(arg->type.oid);
-      SQL_RETURN_IF_ERROR(SortRows(exec, RowLess(call_.order_keys, types), &ordered_));
-      for (const Row& keyed : ordered_) {
-        SQL_RETURN_IF_ERROR(exec->CheckCancel());
-        SQL_RETURN_IF_ERROR(state_->Add(keyed.data() + call_.order_by.size()));
-      }
+  SqlStatus Add(const PreparedCall& prepared, MemoryAccount* memory) {
+    const Row& values = prepared.values;
+    if (seen_ != nullptr) {
+      if (!seen_->insert(values).second) return {};
+      SQL_RETURN_IF_ERROR(memory->Charge(MemoryOf(values)));
+    }
+    if (!prepared.call.order_keys.empty()) {
+      unsorted_.push_back(values);
+      return memory->Charge(MemoryOf(values));
+    }
+    SQL_RETURN_IF_ERROR(state_->Add(values.data()));
+    if (!prepared.call.aggregate->keeps_values) return {};
+    const size_t before = state_bytes_;
+    state_bytes_ = std::max(before, state_->memory_bytes());
+    return memory->Charge(state_bytes_ - before);
+  }
+
+  SqlResult<Datum> Finish(ExecState* exec, const PreparedCall& prepared, const Row& keys) {
+    const planner::AggregateCall& call = prepared.call;
+    if (call.aggregate->form != sql::AggregateForm::kPlain) {
+      Row direct;
+      SQL_RETURN_IF_ERROR(exec->EvalAll(call.direct_args, keys.data(), &direct));
+      SQL_RETURN_IF_ERROR(state_->SetDirectArgs(direct.data()));
+    }
+    if (unsorted_.size() > 1) {
+      SQL_RETURN_IF_ERROR(SortRows(exec, RowLess(call.order_keys, prepared.types), &unsorted_));
+    }
+    for (const Row& values : unsorted_) {
+      SQL_RETURN_IF_ERROR(exec->CheckCancel());
+      SQL_RETURN_IF_ERROR(state_->Add(values.data() + call.order_by.size()));
     }
     return state_->Finish();
   }
 
  private:
-  size_t Growth() {
-    if (!KeepsValues(call_.aggregate->kind)) return 0;
-    const size_t before = state_bytes_;
-    state_bytes_ = std::max(before, state_->memory_bytes());
-    return state_bytes_ - before;
-  }
-
-  const planner::AggregateCall& call_;
   std::unique_ptr<sql::AggregateState> state_;
   size_t state_bytes_ = 0;
-  std::unordered_set<Row, RowHash, RowEqual> seen_;
-  std::vector<Row> ordered_;
+  std::unique_ptr<RowSet> seen_;
+  std::vector<Row> unsorted_;
 };
 
 class AggregateOp final : public Operator {
  public:
   AggregateOp(ExecState* state, const planner::Aggregate& node)
-      : state_(state),
-        node_(node),
-        child_(Build(state, *node.child)),
-        groups_(0, RowHash(), RowEqual(TypesOf(node.keys))) {}
+      : state_(state), node_(node), child_(Build(state, *node.child)), memory_(state) {
+    for (const planner::AggregateCall& call : node.calls) calls_.emplace_back(state, call);
+    for (const std::vector<int>& set : node.sets) {
+      std::vector<sql::Type> types;
+      types.reserve(set.size());
+      for (int key : set) types.push_back(node.keys[static_cast<size_t>(key)]->type);
+      sets_.push_back({MakeRowMap<size_t>(types), {}});
+    }
+  }
 
   SqlStatus Open() override {
-    groups_.clear();
-    state_->Release(std::exchange(charged_, 0));
-    if (node_.keys.empty()) SQL_RETURN_IF_ERROR(GroupOf(Row()).status());
-    SQL_RETURN_IF_ERROR(child_->Open());
-    Row input;
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, child_->Next(&input));
-      if (!more) break;
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      Row key;
-      for (const auto& expr : node_.keys) {
-        SQL_ASSIGN_OR_RETURN(Datum value, state_->Eval(*expr, input));
-        key.push_back(std::move(value));
-      }
-      SQL_ASSIGN_OR_RETURN(std::vector<CallState> * calls, GroupOf(std::move(key)));
-      for (CallState& call : *calls) {
-        SQL_ASSIGN_OR_RETURN(size_t bytes, call.Add(state_, input));
-        if (bytes > 0) SQL_RETURN_IF_ERROR(Charge(bytes));
-      }
+    memory_.ReleaseAll();
+    keys_.assign(node_.keys.size(), Datum());
+    for (size_t set = 0; set < sets_.size(); ++set) {
+      sets_[set].positions.clear();
+      sets_[set].groups.clear();
+      if (node_.sets[set].empty()) SQL_RETURN_IF_ERROR(GroupOf(set).status());
     }
-    next_ = groups_.begin();
-    return {};
+    set_ = 0;
+    SQL_RETURN_IF_ERROR(child_->Open());
+    for (Row input;;) {
+      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(&input));
+      if (!more) return {};
+      SQL_RETURN_IF_ERROR(Add(input));
+    }
   }
 
   SqlResult<bool> Next(Row* row) override {
-    if (next_ == groups_.end()) return false;
+    while (set_ < sets_.size() && sets_[set_].groups.empty()) ++set_;
+    if (set_ == sets_.size()) return false;
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    *row = next_->first;
-    for (CallState& call : next_->second) {
-      SQL_ASSIGN_OR_RETURN(Datum value, call.Finish(state_));
+    Group& group = sets_[set_].groups.front();
+    *row = group.keys;
+    for (size_t i = 0; i < calls_.size(); ++i) {
+      SQL_ASSIGN_OR_RETURN(Datum value, group.calls[i].Finish(state_, calls_[i], group.keys));
       row->push_back(std::move(value));
     }
-    ++next_;
+    for (const std::vector<int>& keys : node_.groupings) {
+      int64_t mask = 0;
+      for (int key : keys) mask = mask * 2 + (std::ranges::count(node_.sets[set_], key) == 0);
+      row->push_back(Datum::Int(mask));
+    }
+    sets_[set_].groups.pop_front();
     return true;
   }
 
  private:
-  using Groups = std::unordered_map<Row, std::vector<CallState>, RowHash, RowEqual>;
+  struct Group {
+    Row keys;  // all of the node's
+    std::vector<CallState> calls;
+  };
+  struct Groups {
+    RowMap<size_t> positions;
+    std::deque<Group> groups;  // in the order of their first rows
+  };
 
-  SqlStatus Charge(size_t bytes) {
-    charged_ += bytes;
-    return state_->Charge(bytes);
+  SqlStatus Evaluate(const Row& input, PreparedCall* prepared) {
+    const planner::AggregateCall& call = prepared->call;
+    SQL_ASSIGN_OR_RETURN(prepared->passes, state_->Passes(call.filter, input));
+    if (!prepared->passes) return {};
+    prepared->values.resize(prepared->types.size());
+    Datum* out = prepared->values.data();
+    for (const auto* list : {&call.order_by, &call.args}) {
+      for (const sql::ExprPtr& expr : *list) {
+        SQL_RETURN_IF_ERROR(sql::EvalInto(*expr, state_->eval, input.data(), out++));
+      }
+    }
+    return {};
   }
 
-  SqlResult<std::vector<CallState>*> GroupOf(Row key) {
-    auto found = groups_.find(key);
-    if (found != groups_.end()) return &found->second;
-    SQL_RETURN_IF_ERROR(Charge(MemoryOf(key) + 128 * (node_.calls.size() + 1)));
-    std::vector<CallState> calls;
-    calls.reserve(node_.calls.size());
-    for (const planner::AggregateCall& call : node_.calls) calls.emplace_back(call);
-    return &groups_.emplace(std::move(key), std::move(calls)).first->second;
+  SqlStatus Add(const Row& input) {
+    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.keys, input.data(), &keys_));
+    for (PreparedCall& call : calls_) SQL_RETURN_IF_ERROR(Evaluate(input, &call));
+    for (size_t set = 0; set < sets_.size(); ++set) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      SQL_ASSIGN_OR_RETURN(Group * group, GroupOf(set));
+      for (size_t i = 0; i < calls_.size(); ++i) {
+        if (calls_[i].passes) SQL_RETURN_IF_ERROR(group->calls[i].Add(calls_[i], &memory_));
+      }
+    }
+    return {};
+  }
+
+  // Returns the group of `keys_` in a set.
+  SqlResult<Group*> GroupOf(size_t set) {
+    const std::vector<int>& positions = node_.sets[set];
+    std::deque<Group>& groups = sets_[set].groups;
+    if (positions.empty() && !groups.empty()) return &groups[0];
+    probe_.clear();
+    for (int key : positions) probe_.push_back(keys_[static_cast<size_t>(key)]);
+    const auto [entry, added] = sets_[set].positions.try_emplace(probe_, groups.size());
+    if (!added) return &groups[entry->second];
+    Group& group = groups.emplace_back();
+    group.keys.resize(keys_.size());
+    for (const auto* list : {&positions, &node_.dependent_keys}) {
+      for (int key : *list) group.keys[static_cast<size_t>(key)] = keys_[static_cast<size_t>(key)];
+    }
+    group.calls.reserve(calls_.size());
+    for (const PreparedCall& call : calls_) group.calls.emplace_back(call);
+    SQL_RETURN_IF_ERROR(
+        memory_.Charge(MemoryOf(group.keys) + kCallStateBytes * (calls_.size() + 1)));
+    return &group;
   }
 
   ExecState* const state_;
   const planner::Aggregate& node_;
   OperatorPtr child_;
-  Groups groups_;
-  Groups::iterator next_;
-  size_t charged_ = 0;
+  std::vector<PreparedCall> calls_;
+  std::deque<Groups> sets_;
+  MemoryAccount memory_;
+  Row keys_, probe_;
+  size_t set_ = 0;  // whose groups are being handed out
 };
 
 }  // namespace
 
-OperatorPtr BuildAggregate(ExecState* state, const planner::Aggregate& node) {
+AggregateFactory::AggregateFactory(ExecState* state, const planner::AggregateCall& call)
+    : state_(state), call_(&call), arg_types_(TypesOf(call.direct_args)) {
+  for (const sql::ExprPtr& arg : call.args) arg_types_.push_back(arg->type);
+  if (call.aggregate->form == sql::AggregateForm::kPlain) return;
+  for (const planner::SortKey& key : call.order_keys) {
+    order_.push_back({key.descending, key.nulls_first});
+  }
+}
+
+std::unique_ptr<sql::AggregateState> AggregateFactory::Make() const {
+  return sql::MakeAggregateState(*call_->aggregate,
+                                 sql::AggregateSetup{arg_types_, call_->type, order_, &state_->eval});
+}
+
+OperatorPtr MakeOperator(ExecState* state, const planner::Aggregate& node) {
   return std::make_unique<AggregateOp>(state, node);
 }
 

@@ -1,7 +1,9 @@
 // Joins: nested loop, look-up by index, hash.
-#include <unordered_map>
+#include <algorithm>
 
+#include "writer-node/executor/operators.h"
 #include "writer-node/executor/row_source.h"
+#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
 
@@ -259,15 +261,17 @@ class HashJoinOp final : public Operator {
         node_(node),
         left_(Build(state, *node.left)),
         right_(Build(state, *node.right)),
-        table_(0, RowHash(), RowEqual(TypesOf(node.right_keys))) {}
+        table_(MakeRowMap<std::vector<size_t>>(node.key_types)),
+        memory_(state) {}
 
   SqlStatus Open() override {
-    state_->Release(std::exchange(charged_, 0));
-    table_.clear();
-    rows_.clear();
-    have_left_ = left_done_ = right_has_null_ = false;
+    have_left_ = left_done_ = false;
     unmatched_ = 0;
-    SQL_RETURN_IF_ERROR(LoadRight());
+    if (params_.Changed(*state_, node_.right_params)) {
+      SQL_RETURN_IF_ERROR(LoadRight());
+    } else if (KeepsUnmatchedRight()) {
+      for (Entry& entry : rows_) entry.matched = false;
+    }
     return left_->Open();
   }
 
@@ -293,46 +297,41 @@ class HashJoinOp final : public Operator {
     bool matched = false;
   };
 
-  // The values of the keys; null_key says that one is NULL.
-  SqlResult<Row> KeyOf(const std::vector<sql::ExprPtr>& exprs, const Row& row, bool* null_key) {
-    Row key;
-    *null_key = false;
-    for (const auto& expr : exprs) {
-      SQL_ASSIGN_OR_RETURN(Datum value, state_->Eval(*expr, row));
-      *null_key |= value.is_null();
-      key.push_back(std::move(value));
-    }
-    return key;
+  bool KeepsUnmatchedRight() const {
+    return node_.join == JoinKind::kRight || node_.join == JoinKind::kFull;
   }
 
   SqlStatus LoadRight() {
+    memory_.ReleaseAll();
+    table_.clear();
+    rows_.clear();
+    const bool one_decides = node_.condition == nullptr &&
+                             (node_.join == JoinKind::kSemi || node_.join == JoinKind::kAnti);
     SQL_RETURN_IF_ERROR(right_->Open());
-    Row row;
-    for (;;) {
+    for (Row row;;) {
       SQL_ASSIGN_OR_RETURN(bool more, right_->Next(&row));
       if (!more) return {};
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      bool null_key = false;
-      SQL_ASSIGN_OR_RETURN(Row key, KeyOf(node_.right_keys, row, &null_key));
-      right_has_null_ |= null_key;
-      bool keeps_unmatched = node_.join == JoinKind::kRight || node_.join == JoinKind::kFull;
-      if (null_key && !keeps_unmatched) continue;
-      size_t bytes = MemoryOf(row) + MemoryOf(key) + 64;
-      charged_ += bytes;
-      SQL_RETURN_IF_ERROR(state_->Charge(bytes));
-      if (!null_key) table_[std::move(key)].push_back(rows_.size());
-      rows_.push_back({row, false});
+      SQL_RETURN_IF_ERROR(state_->EvalAll(node_.right_keys, row.data(), &key_));
+      if (!HasNull(key_)) {
+        std::vector<size_t>& equal = table_[key_];
+        if (one_decides && !equal.empty()) continue;
+        equal.push_back(rows_.size());
+      } else if (!KeepsUnmatchedRight()) {
+        continue;
+      }
+      rows_.push_back({one_decides ? Row() : row, false});
+      SQL_RETURN_IF_ERROR(
+          memory_.Charge(MemoryOf(rows_.back().row) + MemoryOf(key_) + kHashEntryBytes));
     }
   }
 
   SqlStatus StartLeft() {
     matched_ = false;
     position_ = 0;
-    candidates_ = nullptr;
-    SQL_ASSIGN_OR_RETURN(Row key, KeyOf(node_.left_keys, left_row_, &left_null_));
-    if (left_null_) return {};
-    auto found = table_.find(key);
-    if (found != table_.end()) candidates_ = &found->second;
+    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.left_keys, left_row_.data(), &key_));
+    const auto found = HasNull(key_) ? table_.end() : table_.find(key_);
+    candidates_ = found == table_.end() ? nullptr : &found->second;
     return {};
   }
 
@@ -354,7 +353,8 @@ class HashJoinOp final : public Operator {
         if (matched_) *row = left_row_;
         return matched_;
       case JoinKind::kAnti:
-        return AntiAnswer(row);
+        if (!matched_) *row = left_row_;
+        return !matched_;
       case JoinKind::kLeft:
       case JoinKind::kFull:
         if (!matched_) ConcatNulls(left_row_, node_.right->columns.size(), row);
@@ -364,19 +364,8 @@ class HashJoinOp final : public Operator {
     }
   }
 
-  // NOT IN is unknown, so not true, when a NULL is in play and the right side is not empty.
-  SqlResult<bool> AntiAnswer(Row* row) {
-    if (matched_) return false;
-    if (node_.null_aware) {
-      bool right_empty = rows_.empty() && !right_has_null_;
-      if (!right_empty && (left_null_ || right_has_null_)) return false;
-    }
-    *row = left_row_;
-    return true;
-  }
-
   SqlResult<bool> NextUnmatchedRight(Row* row) {
-    if (node_.join != JoinKind::kRight && node_.join != JoinKind::kFull) return false;
+    if (!KeepsUnmatchedRight()) return false;
     while (unmatched_ < rows_.size()) {
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
       Entry& entry = rows_[unmatched_++];
@@ -394,12 +383,12 @@ class HashJoinOp final : public Operator {
   const planner::HashJoin& node_;
   OperatorPtr left_;
   OperatorPtr right_;
-  std::unordered_map<Row, std::vector<size_t>, RowHash, RowEqual> table_;
+  RowMap<std::vector<size_t>> table_;
   std::vector<Entry> rows_;
-  bool right_has_null_ = false;
-  size_t charged_ = 0;
-  bool have_left_ = false, left_done_ = false, left_null_ = false, matched_ = false;
-  Row left_row_;
+  MemoryAccount memory_;
+  ChangeDetector params_;
+  bool have_left_ = false, left_done_ = false, matched_ = false;
+  Row left_row_, key_;
   const std::vector<size_t>* candidates_ = nullptr;
   size_t position_ = 0;
   size_t unmatched_ = 0;
@@ -407,15 +396,14 @@ class HashJoinOp final : public Operator {
 
 }  // namespace
 
-OperatorPtr BuildJoin(ExecState* state, const planner::PlanNode& node) {
-  switch (node.kind) {
-    case planner::NodeKind::kNestedLoop:
-      return std::make_unique<NestedLoopOp>(state, static_cast<const planner::NestedLoop&>(node));
-    case planner::NodeKind::kLookupJoin:
-      return std::make_unique<LookupJoinOp>(state, static_cast<const planner::LookupJoin&>(node));
-    default:
-      return std::make_unique<HashJoinOp>(state, static_cast<const planner::HashJoin&>(node));
-  }
+OperatorPtr MakeOperator(ExecState* state, const planner::NestedLoop& node) {
+  return std::make_unique<NestedLoopOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::LookupJoin& node) {
+  return std::make_unique<LookupJoinOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::HashJoin& node) {
+  return std::make_unique<HashJoinOp>(state, node);
 }
 
 }  // namespace borealis::executor

@@ -1,21 +1,14 @@
-// Leaves that read no stored table: Result, Values, table functions, and the virtual tables of the
-// catalog.
-#include "common/sql/functions.h"
+// Leaves that read no stored table: Result, Values, sequences, and the virtual tables of the catalog.
+#include <optional>
+#include <utility>
+
 #include "writer-node/catalog/virtual_tables.h"
 #include "writer-node/executor/give_way.h"
-#include "writer-node/executor/state.h"
+#include "writer-node/executor/operators.h"
 
 namespace borealis::executor {
 
 namespace {
-
-SqlStatus EvalAll(ExecState* state, const std::vector<sql::ExprPtr>& exprs, Row* row) {
-  row->resize(exprs.size());
-  for (size_t i = 0; i < exprs.size(); i++) {
-    SQL_RETURN_IF_ERROR(sql::EvalInto(*exprs[i], state->eval, nullptr, &(*row)[i]));
-  }
-  return {};
-}
 
 class ResultOp final : public Operator {
  public:
@@ -30,7 +23,7 @@ class ResultOp final : public Operator {
 
   SqlResult<bool> Next(Row* row) override {
     if (std::exchange(done_, true)) return false;
-    SQL_RETURN_IF_ERROR(EvalAll(state_, node_.exprs, row));
+    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.exprs, nullptr, row));
     return true;
   }
 
@@ -50,7 +43,7 @@ class ValuesOp final : public Operator {
   SqlResult<bool> Next(Row* row) override {
     if (position_ == node_.rows_exprs.size()) return false;
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    SQL_RETURN_IF_ERROR(EvalAll(state_, node_.rows_exprs[position_++], row));
+    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.rows_exprs[position_++], nullptr, row));
     return true;
   }
 
@@ -60,71 +53,67 @@ class ValuesOp final : public Operator {
   size_t position_ = 0;
 };
 
-class FunctionScanOp final : public Operator {
+class SequenceScanOp final : public Operator {
  public:
-  FunctionScanOp(ExecState* state, const planner::FunctionScan& node)
-      : state_(state), node_(node) {}
+  SequenceScanOp(ExecState* state, const planner::SequenceScan& node) : state_(state), node_(node) {}
 
   SqlStatus Open() override {
-    ordinal_ = 0;
-    rows_.reset();
-    if (node_.function == nullptr) return {};
-    std::vector<Datum> args;
-    bool null_argument = false;
-    for (const auto& arg : node_.args) {
-      SQL_ASSIGN_OR_RETURN(Datum value, state_->Eval(*arg));
-      null_argument |= value.is_null();
-      args.push_back(std::move(value));
-    }
-    if (node_.function->strict && null_argument) return {};
-    SQL_ASSIGN_OR_RETURN(rows_,
-                         sql::OpenTableFunction(*node_.function, std::move(args), node_.arg_types));
+    done_ = false;
     return {};
   }
 
   SqlResult<bool> Next(Row* row) override {
-    SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    if (node_.function != nullptr) {
-      if (rows_ == nullptr) return false;
-      SQL_ASSIGN_OR_RETURN(bool more, rows_->Next(row));
-      if (!more) return false;
-    } else {
-      if (ordinal_ > 0) return false;
-      row->resize(1);
-      SQL_RETURN_IF_ERROR(sql::EvalInto(*node_.scalar, state_->eval, nullptr, &(*row)[0]));
+    if (std::exchange(done_, true)) return false;
+    // The plan outlives changes of the sequence's definition.
+    const auto sequence = state_->context.snapshot->FindSequenceByOid(node_.sequence->oid);
+    if (sequence == nullptr) {
+      return SqlStatus("42P01", "relation \"" + node_.sequence->name + "\" does not exist");
     }
-    ordinal_++;
-    if (node_.ordinality) row->push_back(Datum::Int(ordinal_));
+    const auto position = state_->context.catalog->ReadSequence(&state_->txn(), *sequence);
+    if (!position.ok()) return state_->TxnError(position.status());
+    *row = {Datum::Int(position->last_value), Datum::Int(0), Datum::Bool(position->is_called)};
     return true;
   }
 
  private:
   ExecState* const state_;
-  const planner::FunctionScan& node_;
-  std::unique_ptr<sql::TableFunctionRows> rows_;
-  int64_t ordinal_ = 0;
+  const planner::SequenceScan& node_;
+  bool done_ = false;
 };
+
+catalog::VirtualContext VirtualContextOf(const ExecState& state) {
+  catalog::VirtualContext context;
+  if (state.context.virtual_tables != nullptr) context = *state.context.virtual_tables;
+  context.catalog = state.context.snapshot.get();
+  context.session = state.eval.session;
+  context.give_way = [] { GiveWay(); };
+  return context;
+}
 
 class VirtualScanOp final : public Operator {
  public:
-  VirtualScanOp(ExecState* state, const planner::VirtualScan& node) : state_(state), node_(node) {}
+  VirtualScanOp(ExecState* state, const planner::VirtualScan& node)
+      : state_(state), node_(node), reader_(*node.table, VirtualContextOf(*state)) {}
 
   SqlStatus Open() override {
     position_ = 0;
-    catalog::VirtualContext context;
-    if (state_->context.virtual_tables != nullptr) context = *state_->context.virtual_tables;
-    context.catalog = state_->context.snapshot.get();
-    context.give_way = [] { GiveWay(); };
-    rows_ = catalog::VirtualRows(*node_.table, context);
+    if (node_.key_column < 0) {
+      SQL_ASSIGN_OR_RETURN(rows_, reader_.All());
+      return {};
+    }
+    SQL_ASSIGN_OR_RETURN(const Datum key, state_->Eval(*node_.key));
+    SQL_ASSIGN_OR_RETURN(rows_, reader_.Lookup(static_cast<size_t>(node_.key_column), key));
     return {};
   }
 
   SqlResult<bool> Next(Row* row) override {
-    while (position_ < rows_.size()) {
+    while (position_ < rows_->size()) {
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      *row = rows_[position_++];
-      SQL_ASSIGN_OR_RETURN(bool passes, state_->Passes(node_.filter, *row));
-      if (passes) return true;
+      const Row& found = (*rows_)[position_++];
+      SQL_ASSIGN_OR_RETURN(bool passes, state_->Passes(node_.filter, found));
+      if (!passes) continue;
+      *row = found;
+      return true;
     }
     return false;
   }
@@ -132,24 +121,24 @@ class VirtualScanOp final : public Operator {
  private:
   ExecState* const state_;
   const planner::VirtualScan& node_;
-  std::vector<Row> rows_;
+  catalog::VirtualTableReader reader_;
+  const std::vector<Row>* rows_ = nullptr;
   size_t position_ = 0;
 };
 
 }  // namespace
 
-OperatorPtr BuildLeaf(ExecState* state, const planner::PlanNode& node) {
-  switch (node.kind) {
-    case planner::NodeKind::kResult:
-      return std::make_unique<ResultOp>(state, static_cast<const planner::Result&>(node));
-    case planner::NodeKind::kValues:
-      return std::make_unique<ValuesOp>(state, static_cast<const planner::Values&>(node));
-    case planner::NodeKind::kFunctionScan:
-      return std::make_unique<FunctionScanOp>(state,
-                                              static_cast<const planner::FunctionScan&>(node));
-    default:
-      return std::make_unique<VirtualScanOp>(state, static_cast<const planner::VirtualScan&>(node));
-  }
+OperatorPtr MakeOperator(ExecState* state, const planner::Result& node) {
+  return std::make_unique<ResultOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::Values& node) {
+  return std::make_unique<ValuesOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::VirtualScan& node) {
+  return std::make_unique<VirtualScanOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::SequenceScan& node) {
+  return std::make_unique<SequenceScanOp>(state, node);
 }
 
 }  // namespace borealis::executor

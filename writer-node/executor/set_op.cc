@@ -1,34 +1,52 @@
 // UNION, INTERSECT, EXCEPT, each with and without ALL.
-#include <unordered_map>
+#include <algorithm>
+#include <utility>
 
-#include "writer-node/executor/state.h"
+#include "writer-node/executor/operators.h"
+#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
 
 namespace {
 
-class AppendOp final : public Operator {
+class UnionOp final : public Operator {
  public:
-  AppendOp(ExecState* state, const planner::SetOp& node)
-      : left_(Build(state, *node.left)), right_(Build(state, *node.right)) {}
+  UnionOp(ExecState* state, const planner::SetOp& node)
+      : all_(node.all),
+        left_(Build(state, *node.left)),
+        right_(Build(state, *node.right)),
+        seen_(MakeRowSet(TypesOf(node.columns))),
+        memory_(state) {}
+
   SqlStatus Open() override {
-    on_right_ = false;
-    SQL_RETURN_IF_ERROR(left_->Open());
-    return right_->Open();
+    seen_.clear();
+    memory_.ReleaseAll();
+    side_ = left_.get();
+    return side_->Open();
   }
+
   SqlResult<bool> Next(Row* row) override {
-    if (!on_right_) {
-      SQL_ASSIGN_OR_RETURN(bool more, left_->Next(row));
-      if (more) return true;
-      on_right_ = true;
+    for (;;) {
+      SQL_ASSIGN_OR_RETURN(const bool more, side_->Next(row));
+      if (!more) {
+        if (std::exchange(side_, right_.get()) == right_.get()) return false;
+        SQL_RETURN_IF_ERROR(side_->Open());
+      } else if (all_) {
+        return true;
+      } else if (seen_.insert(*row).second) {
+        SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(*row)));
+        return true;
+      }
     }
-    return right_->Next(row);
   }
 
  private:
+  const bool all_;
   OperatorPtr left_;
   OperatorPtr right_;
-  bool on_right_ = false;
+  Operator* side_ = nullptr;
+  RowSet seen_;
+  MemoryAccount memory_;
 };
 
 // Counts each row on both sides, then gives it as often as the operation says.
@@ -39,7 +57,7 @@ class CountingSetOp final : public Operator {
         node_(node),
         left_(Build(state, *node.left)),
         right_(Build(state, *node.right)),
-        counts_(0, RowHash(), RowEqual(TypesOf(node.columns))) {}
+        counts_(MakeRowMap<Sides>(TypesOf(node.columns))) {}
 
   SqlStatus Open() override {
     counts_.clear();
@@ -90,34 +108,29 @@ class CountingSetOp final : public Operator {
   }
 
   uint64_t Times(const Sides& sides) const {
-    switch (node_.op) {
-      case parser::SetOp::kIntersect: {
-        uint64_t both = std::min(sides.left, sides.right);
-        return node_.all ? both : std::min<uint64_t>(both, 1);
-      }
-      case parser::SetOp::kExcept:
-        if (node_.all) return sides.left > sides.right ? sides.left - sides.right : 0;
-        return sides.left > 0 && sides.right == 0 ? 1 : 0;
-      default:
-        return 1;  // UNION
+    if (node_.op == parser::SetOp::kIntersect) {
+      const uint64_t both = std::min(sides.left, sides.right);
+      return node_.all ? both : std::min<uint64_t>(both, 1);
     }
+    if (node_.all) return sides.left > sides.right ? sides.left - sides.right : 0;
+    return sides.left > 0 && sides.right == 0 ? 1 : 0;
   }
 
   ExecState* const state_;
   const planner::SetOp& node_;
   OperatorPtr left_;
   OperatorPtr right_;
-  std::unordered_map<Row, Sides, RowHash, RowEqual> counts_;
-  std::unordered_map<Row, Sides, RowHash, RowEqual>::iterator next_;
+  RowMap<Sides> counts_;
+  RowMap<Sides>::iterator next_;
   uint64_t left_to_give_ = 0;
   size_t charged_ = 0;
 };
 
 }  // namespace
 
-OperatorPtr BuildSetOp(ExecState* state, const planner::SetOp& node) {
-  if (node.op == parser::SetOp::kUnion && node.all) return std::make_unique<AppendOp>(state, node);
-  return std::make_unique<CountingSetOp>(state, node);
+OperatorPtr MakeOperator(ExecState* state, const planner::SetOp& node) {
+  if (node.op != parser::SetOp::kUnion) return std::make_unique<CountingSetOp>(state, node);
+  return std::make_unique<UnionOp>(state, node);
 }
 
 }  // namespace borealis::executor

@@ -24,7 +24,7 @@ std::vector<Row> Rows(int64_t size, int64_t values) {
   return rows;
 }
 
-const RowLess kByNumber({{.slot = 0}}, {sql::oid::kInt8, sql::oid::kInt8});
+const RowLess kByNumber({{.slot = 0}}, {sql::Type{sql::oid::kInt8}, sql::Type{sql::oid::kInt8}});
 
 TEST(SortRows, IsStableAtEachSize) {
   fake_storage::RunInFiber([](env::Loop&) {

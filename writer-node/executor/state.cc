@@ -1,11 +1,11 @@
 #include "writer-node/executor/state.h"
 
+#include <algorithm>
+
 #include "writer-node/executor/give_way.h"
 #include "writer-node/executor/subplan.h"
 
 namespace borealis::executor {
-
-using planner::NodeKind;
 
 ExecState::ExecState(const planner::Plan& p, const ExecContext& c) : plan(p), context(c) {
   if (c.params != nullptr) params = *c.params;
@@ -15,12 +15,15 @@ ExecState::ExecState(const planner::Plan& p, const ExecContext& c) : plan(p), co
   eval.subplans = this;
   eval.extra_float_digits = c.extra_float_digits;
   subplans_.resize(plan.subplans.size());
+  ctes_.resize(plan.ctes.size());
 }
 
 ExecState::~ExecState() = default;
 
 void ExecState::ResetForTurn() {
   for (auto& subplan : subplans_) subplan = nullptr;
+  for (auto& cte : ctes_) cte = nullptr;
+  work_tables.clear();
   changes = nullptr;
   memory_used_ = 0;
   rows_affected = 0;
@@ -30,6 +33,22 @@ const catalog::TableCodec& ExecState::codec(const catalog::TablePtr& table) {
   auto& codec = codecs_[table.get()];
   if (codec == nullptr) codec = std::make_unique<catalog::TableCodec>(*table);
   return *codec;
+}
+
+CteState& ExecState::cte(size_t position) {
+  if (ctes_[position] == nullptr) {
+    ctes_[position] = std::make_unique<CteState>(this, *plan.ctes[position].plan);
+  }
+  return *ctes_[position];
+}
+
+SqlStatus ExecState::EvalAll(const std::vector<sql::ExprPtr>& exprs, const Datum* row,
+                             Row* values) {
+  values->resize(exprs.size());
+  for (size_t i = 0; i < exprs.size(); i++) {
+    SQL_RETURN_IF_ERROR(sql::EvalInto(*exprs[i], eval, row, &(*values)[i]));
+  }
+  return {};
 }
 
 SqlStatus ExecState::Charge(size_t bytes) {
@@ -82,76 +101,35 @@ SqlStatus ExecState::RunSubplan(const sql::Expr& subplan, sql::EvalContext& eval
   return state->Run(subplan, eval_context, row, out);
 }
 
-size_t MemoryOf(const Row& row) {
-  size_t bytes = sizeof(Row);
-  for (const Datum& value : row) bytes += value.memory_bytes();
-  return bytes;
+bool HasNull(const Row& row) {
+  return std::ranges::any_of(row, &Datum::is_null);
 }
 
 size_t RowHash::operator()(const Row& row) const {
   uint64_t hash = 0;
-  for (const Datum& value : row) {
-    hash = (hash ^ sql::HashDatum(value)) * 0x9E3779B97F4A7C15ull;
+  for (size_t i = 0; i < row.size(); i++) {
+    hash = (hash ^ (row[i].is_null() ? 1 : sql::HashDatum(types_[i], row[i]))) *
+           0x9E3779B97F4A7C15ull;
     hash ^= hash >> 29;
   }
   return hash;
 }
 
-RowEqual::RowEqual(std::vector<sql::TypeOid> types) : types_(std::move(types)) {
-  if (std::find(types_.begin(), types_.end(), sql::oid::kBpchar) == types_.end()) types_.clear();
-}
-
 bool RowEqual::operator()(const Row& a, const Row& b) const {
   for (size_t i = 0; i < a.size(); i++) {
-    const bool same =
-        types_.empty() ? sql::NotDistinct(a[i], b[i]) : sql::NotDistinct(types_[i], a[i], b[i]);
-    if (!same) return false;
+    if (!sql::NotDistinct(types_[i], a[i], b[i])) return false;
   }
   return true;
 }
 
-std::vector<sql::TypeOid> TypesOf(const std::vector<planner::OutputColumn>& columns,
-                                  const std::vector<int>& slots) {
-  std::vector<sql::TypeOid> types;
+std::vector<sql::Type> TypesOf(const std::vector<planner::OutputColumn>& columns,
+                               const std::vector<int>& slots) {
+  std::vector<sql::Type> types;
   if (slots.empty()) {
-    for (const planner::OutputColumn& column : columns) types.push_back(column.type.oid);
+    for (const planner::OutputColumn& column : columns) types.push_back(column.type);
   }
-  for (int slot : slots) types.push_back(columns[static_cast<size_t>(slot)].type.oid);
+  for (int slot : slots) types.push_back(columns[static_cast<size_t>(slot)].type);
   return types;
-}
-
-std::vector<sql::TypeOid> TypesOf(const std::vector<sql::ExprPtr>& exprs) {
-  std::vector<sql::TypeOid> types;
-  for (const sql::ExprPtr& expr : exprs) types.push_back(expr->type.oid);
-  return types;
-}
-
-OperatorPtr Build(ExecState* state, const planner::PlanNode& node) {
-  switch (node.kind) {
-    case NodeKind::kTableScan:
-    case NodeKind::kIndexScan:
-    case NodeKind::kPointGet:
-      return BuildScan(state, node);
-    case NodeKind::kResult:
-    case NodeKind::kValues:
-    case NodeKind::kVirtualScan:
-    case NodeKind::kFunctionScan:
-      return BuildLeaf(state, node);
-    case NodeKind::kNestedLoop:
-    case NodeKind::kLookupJoin:
-    case NodeKind::kHashJoin:
-      return BuildJoin(state, node);
-    case NodeKind::kAggregate:
-      return BuildAggregate(state, static_cast<const planner::Aggregate&>(node));
-    case NodeKind::kSetOp:
-      return BuildSetOp(state, static_cast<const planner::SetOp&>(node));
-    case NodeKind::kInsert:
-    case NodeKind::kUpdate:
-    case NodeKind::kDelete:
-      return BuildDml(state, static_cast<const planner::DmlNode&>(node));
-    default:
-      return BuildUnary(state, node);
-  }
 }
 
 }  // namespace borealis::executor

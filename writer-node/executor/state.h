@@ -4,10 +4,13 @@
 #include <map>
 #include <memory>
 #include <unordered_map>
+#include <unordered_set>
 
+#include "common/sql/coerce.h"
 #include "common/sql/expr.h"
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/executor/executor.h"
+#include "writer-node/executor/row_store.h"
 
 namespace borealis::executor {
 
@@ -15,6 +18,7 @@ using sql::Datum;
 using sql::Row;
 using sql::SqlResult;
 using sql::SqlStatus;
+using sql::TypesOf;
 
 // A node of a running plan. Open() may be called again: the node then starts over, with the
 // internal parameters as they are now. Next() after its end, or before Open(), is not called.
@@ -27,7 +31,9 @@ class Operator {
 };
 using OperatorPtr = std::unique_ptr<Operator>;
 
+class Spool;
 class StatementChanges;
+struct CteState;
 
 class ExecState : public sql::SubplanRunner {
  public:
@@ -45,6 +51,8 @@ class ExecState : public sql::SubplanRunner {
   const planner::PlanNode* locked_target = nullptr;
   // The changes of rows that this turn has collected. Shared, so that the type may be incomplete.
   std::shared_ptr<StatementChanges> changes;
+  // The rows of the last iteration of each recursive union that is under way.
+  std::map<int, const Spool*> work_tables;
 
   // Before the plan runs again on another snapshot: forgets what the sub-selects answered, and the
   // memory. The operators of the turn before are gone.
@@ -54,6 +62,14 @@ class ExecState : public sql::SubplanRunner {
   // The table's codec, made at first use; lives as long as the execution.
   const catalog::TableCodec& codec(const catalog::TablePtr& table);
 
+  // Returns the rows of Plan::ctes[position], which all of its scans share.
+  CteState& cte(size_t position);
+
+  // Returns how much one sort or store of rows may keep before it spills.
+  size_t work_memory() const { return std::min(context.work_mem, context.memory_max / 8); }
+  size_t free_memory() const {
+    return context.memory_max - std::min(context.memory_max, memory_used_);
+  }
   // Counts memory that grows with the data; 53200 beyond ExecContext::memory_max. Released with the
   // execution.
   SqlStatus Charge(size_t bytes);
@@ -75,6 +91,8 @@ class ExecState : public sql::SubplanRunner {
   }
   // Over parameters alone.
   SqlResult<Datum> Eval(const sql::Expr& expr) { return sql::Eval(expr, eval, nullptr); }
+  // Overwrites *values. `row` may be null.
+  SqlStatus EvalAll(const std::vector<sql::ExprPtr>& exprs, const Datum* row, Row* values);
   // A null expression is true.
   SqlResult<bool> Passes(const sql::ExprPtr& condition, const Row& row);
   SqlStatus Bind(const std::vector<planner::ParamBinding>& bindings, const Datum* row);
@@ -87,38 +105,47 @@ class ExecState : public sql::SubplanRunner {
   struct SubplanState;
   std::map<const catalog::TableDescriptor*, std::unique_ptr<catalog::TableCodec>> codecs_;
   std::vector<std::unique_ptr<SubplanState>> subplans_;
+  std::vector<std::unique_ptr<CteState>> ctes_;
   size_t memory_used_ = 0;
   uint32_t cancel_calls_ = 0;
 };
 
-size_t MemoryOf(const Row& row);
-// Hash and equality of some values of a row: grouping's, where NULL equals NULL.
+bool HasNull(const Row& row);
+
+// Hash and equality of rows with values of these types: grouping's, where NULL equals NULL.
 struct RowHash {
+  explicit RowHash(std::vector<sql::Type> types) : types_(std::move(types)) {}
   size_t operator()(const Row& row) const;
+
+ private:
+  std::vector<sql::Type> types_;
 };
 struct RowEqual {
-  // Of rows without char(n), or whose char(n) are all of one length.
-  RowEqual() = default;
-  // char(n) is compared without trailing blanks. As many types as a row has values.
-  explicit RowEqual(std::vector<sql::TypeOid> types);
+  explicit RowEqual(std::vector<sql::Type> types) : types_(std::move(types)) {}
   bool operator()(const Row& a, const Row& b) const;
 
  private:
-  std::vector<sql::TypeOid> types_;  // empty: none of them is char(n)
+  std::vector<sql::Type> types_;
 };
-// The types of the columns: all of them, or those in `slots` unless that is empty.
-std::vector<sql::TypeOid> TypesOf(const std::vector<planner::OutputColumn>& columns,
-                                  const std::vector<int>& slots = {});
-std::vector<sql::TypeOid> TypesOf(const std::vector<sql::ExprPtr>& exprs);
+using RowSet = std::unordered_set<Row, RowHash, RowEqual>;
+template <typename Value>
+using RowMap = std::unordered_map<Row, Value, RowHash, RowEqual>;
+inline constexpr size_t kHashEntryBytes = 64;  // beside the key and the value
 
-// operators by family; each file of the executor implements one of these
-OperatorPtr Build(ExecState* state, const planner::PlanNode& node);
-OperatorPtr BuildScan(ExecState* state, const planner::PlanNode& node);        // scan.cc
-OperatorPtr BuildLeaf(ExecState* state, const planner::PlanNode& node);        // leaf.cc
-OperatorPtr BuildUnary(ExecState* state, const planner::PlanNode& node);       // unary.cc
-OperatorPtr BuildJoin(ExecState* state, const planner::PlanNode& node);        // join.cc
-OperatorPtr BuildAggregate(ExecState* state, const planner::Aggregate& node);  // aggregate.cc
-OperatorPtr BuildSetOp(ExecState* state, const planner::SetOp& node);          // set_op.cc
-OperatorPtr BuildDml(ExecState* state, const planner::DmlNode& node);          // dml.cc
+inline RowSet MakeRowSet(const std::vector<sql::Type>& types) {
+  return RowSet(0, RowHash(types), RowEqual(types));
+}
+template <typename Value>
+RowMap<Value> MakeRowMap(const std::vector<sql::Type>& types) {
+  return RowMap<Value>(0, RowHash(types), RowEqual(types));
+}
+
+// Returns the types of the columns: all of them, or those in `slots` unless that is empty.
+std::vector<sql::Type> TypesOf(const std::vector<planner::OutputColumn>& columns,
+                               const std::vector<int>& slots = {});
+
+OperatorPtr Build(ExecState* state, const planner::PlanNode& node);      // operators.cc
+OperatorPtr BuildScan(ExecState* state, const planner::PlanNode& node);  // scan.cc
+OperatorPtr BuildDml(ExecState* state, const planner::DmlNode& node);    // dml.cc
 
 }  // namespace borealis::executor

@@ -1,202 +1,157 @@
 #include "writer-node/executor/subplan.h"
 
+#include <utility>
+
+#include "common/sql/arrays.h"
 #include "common/sql/functions.h"
 
 namespace borealis::executor {
-
 namespace {
-
-// One call of a comparison; null when an argument is (they are strict).
-SqlStatus CallComparison(const sql::Function& function, sql::EvalContext& context,
-                         const Datum& left, const Datum& right, Datum* out) {
-  *out = Datum();
-  if (function.strict && (left.is_null() || right.is_null())) return {};
-  sql::CallInfo call{context, function, {}, sql::Type{sql::oid::kBool, -1}};
-  const Datum args[2] = {left, right};
-  return function.body(call, args, 2, out);
-}
-
-// Equality of the operator's type is that of CompareTyped, which hashing goes by. Not so for
-// arrays: they hold any type.
-bool Hashable(sql::TypeOid type) {
-  using namespace sql::oid;
-  switch (type) {
-    case kBool:
-    case kInt2:
-    case kInt4:
-    case kInt8:
-    case kOid:
-    case kFloat4:
-    case kFloat8:
-    case kNumeric:
-    case kText:
-    case kVarchar:
-    case kBpchar:
-    case kName:
-    case kBytea:
-    case kDate:
-    case kTime:
-    case kTimestamp:
-    case kTimestamptz:
-    case kInterval:
-      return true;
-    default:
-      return false;
-  }
-}
 
 bool IsInteger(sql::TypeOid type) {
   return type == sql::oid::kInt2 || type == sql::oid::kInt4 || type == sql::oid::kInt8;
 }
 
-bool ComparesByHash(const sql::Expr& expr) {
-  const sql::Function& function = *expr.function;
+// Returns whether it is = ANY or <> ALL by an equality that the left side's types hash by.
+bool ComparesByHash(const sql::Expr& expr, const planner::PlanNode& plan) {
   const bool any = expr.subplan_kind == sql::SubplanKind::kAny;
-  if (function.op != (any ? "=" : "<>") || function.args.size() != 2) return false;
-  const sql::TypeOid left = function.args[0], right = function.args[1];
-  return (left == right && Hashable(left)) || (IsInteger(left) && IsInteger(right));
+  if (expr.function->op != (any ? "=" : "<>")) return false;
+  for (size_t i = 0; i < expr.args.size(); ++i) {
+    const sql::TypeOid left = sql::BaseType(expr.args[i]->type).oid;
+    const sql::TypeOid right = sql::BaseType(plan.columns[i].type).oid;
+    const bool alike = left == right || (IsInteger(left) && IsInteger(right));
+    const bool anonymous = left == sql::oid::kRecord || left == sql::oid::kRecordArray;
+    if (!alike || anonymous || !sql::IsOrdered(expr.args[i]->type)) return false;
+  }
+  return true;
+}
+
+// Updates `found` with the comparison of one more row. Returns whether that decides it.
+SqlResult<bool> CompareOneRow(const sql::Expr& expr, sql::EvalContext& context, const Row& left,
+                              const Row& right, Datum* found) {
+  Datum answer;
+  SQL_RETURN_IF_ERROR(sql::CompareSubplanRow(expr, context, left.data(), right.data(), &answer));
+  if (answer.is_null()) {
+    *found = Datum();
+  } else if (answer.is_true() == (expr.subplan_kind == sql::SubplanKind::kAny)) {
+    *found = Datum::Bool(true);
+  }
+  return found->is_true();
 }
 
 }  // namespace
 
-SqlStatus ExecState::SubplanState::Open(const Datum* row, size_t rows_max) {
-  position = 0;
-  if (kept) return {};
-  SQL_RETURN_IF_ERROR(state->Bind(subplan.bindings, row));
-  if (root == nullptr) root = Build(state, *subplan.plan);
-  SQL_RETURN_IF_ERROR(root->Open());
-  if (!subplan.bindings.empty()) return {};
-  Row next;
-  while (kept_rows.size() < rows_max) {
-    SQL_ASSIGN_OR_RETURN(bool more, root->Next(&next));
-    if (!more) break;
-    SQL_RETURN_IF_ERROR(state->Charge(MemoryOf(next)));
-    kept_rows.push_back(next);
-  }
-  kept = true;
-  return {};
-}
-
-SqlResult<bool> ExecState::SubplanState::Next(Row* row) {
-  SQL_RETURN_IF_ERROR(state->CheckCancel());
-  if (!kept) return root->Next(row);
-  if (position == kept_rows.size()) return false;
-  *row = kept_rows[position++];
-  return true;
+SqlStatus ExecState::SubplanState::Open(const Datum* row) {
+  SQL_RETURN_IF_ERROR(state_->CheckCancel());
+  SQL_RETURN_IF_ERROR(state_->Bind(subplan_.bindings, row));
+  if (root_ == nullptr) root_ = Build(state_, *subplan_.plan);
+  return root_->Open();
 }
 
 SqlStatus ExecState::SubplanState::Run(const sql::Expr& expr, sql::EvalContext& context,
                                        const Datum* row, Datum* out) {
-  using sql::SubplanKind;
-  *out = Datum();
-  if (expr.subplan_kind == SubplanKind::kAny || expr.subplan_kind == SubplanKind::kAll) {
-    return Compare(expr, context, row, out);
-  }
-  // The first row decides EXISTS; a second one is a scalar's error.
-  const size_t rows_max = expr.subplan_kind == SubplanKind::kExists  ? 1
-                          : expr.subplan_kind == SubplanKind::kArray ? SIZE_MAX
-                                                                     : 2;
-  SQL_RETURN_IF_ERROR(Open(row, rows_max));
-  Row next;
-  SQL_ASSIGN_OR_RETURN(bool more, Next(&next));
-  switch (expr.subplan_kind) {
-    case SubplanKind::kExists:
-      *out = Datum::Bool(more);
-      return {};
-    case SubplanKind::kArray: {
-      std::vector<Datum> elements;
-      size_t bytes = 0;
-      while (more) {
-        elements.push_back(next[0]);
-        bytes += next[0].memory_bytes();
-        SQL_RETURN_IF_ERROR(state->Charge(next[0].memory_bytes()));
-        SQL_ASSIGN_OR_RETURN(more, Next(&next));
-      }
-      state->Release(bytes);  // who keeps the value counts it
-      const sql::TypeInfo* type = sql::FindType(expr.type.oid);
-      *out = Datum::Array(type == nullptr ? sql::oid::kText : type->element, std::move(elements));
-      return {};
-    }
-    default: {
-      if (!more) return {};
-      Datum value = next[0];
-      SQL_ASSIGN_OR_RETURN(more, Next(&next));
-      if (more) {
-        return SqlStatus("21000", "more than one row returned by a subquery used as an expression");
-      }
-      *out = std::move(value);
-      return {};
-    }
-  }
-}
-
-// ANY is true when one comparison is, ALL false when one is; otherwise NULL when one was NULL.
-SqlStatus ExecState::SubplanState::Compare(const sql::Expr& expr, sql::EvalContext& context,
-                                           const Datum* row, Datum* out) {
-  if (subplan.bindings.empty() && ComparesByHash(expr)) {
-    return CompareHashed(expr, context, row, out);
-  }
   const bool any = expr.subplan_kind == sql::SubplanKind::kAny;
-  SQL_ASSIGN_OR_RETURN(Datum left, sql::Eval(*expr.args[0], context, row));
-  SQL_RETURN_IF_ERROR(Open(row, SIZE_MAX));
-  bool saw_null = false;
-  bool decided = false;
-  Row next;
-  while (!decided) {
-    SQL_ASSIGN_OR_RETURN(bool more, Next(&next));
-    if (!more) break;
-    Datum answer;
-    SQL_RETURN_IF_ERROR(CallComparison(*expr.function, context, left, next[0], &answer));
-    if (answer.is_null()) {
-      saw_null = true;
-    } else {
-      decided = answer.is_true() == any;
+  const bool correlated = !subplan_.bindings.empty();
+  if (!any && expr.subplan_kind != sql::SubplanKind::kAll) {
+    if (correlated || !value_.has_value()) {
+      SQL_ASSIGN_OR_RETURN(value_, Compute(expr, row));
+      if (!correlated) SQL_RETURN_IF_ERROR(state_->Charge(value_->memory_bytes()));
     }
+    *out = *value_;
+    return {};
   }
-  if (!decided && saw_null) {
-    *out = Datum();
-  } else {
-    *out = Datum::Bool((decided == any) != expr.negated);
+  Row left(expr.args.size());
+  for (size_t i = 0; i < left.size(); ++i) {
+    SQL_RETURN_IF_ERROR(sql::EvalInto(*expr.args[i], context, row, &left[i]));
   }
+  if (correlated) SQL_RETURN_IF_ERROR(Open(row));
+  const bool hashed =
+      complete_rows_.has_value() || (!correlated && ComparesByHash(expr, *subplan_.plan));
+  SQL_ASSIGN_OR_RETURN(const Datum found, hashed ? FindInHashTable(expr, context, left)
+                                                 : FindInRows(expr, context, left));
+  *out = found.is_null() ? Datum() : Datum::Bool((found.is_true() == any) != expr.negated);
   return {};
 }
 
-SqlStatus ExecState::SubplanState::LoadValues(sql::TypeOid type) {
-  if (values_loaded) return {};
-  values = decltype(values)(0, RowHash(), RowEqual({type}));
-  if (root == nullptr) root = Build(state, *subplan.plan);
-  SQL_RETURN_IF_ERROR(root->Open());
-  Row next;
-  for (;;) {
-    SQL_ASSIGN_OR_RETURN(bool more, root->Next(&next));
-    if (!more) break;
-    SQL_RETURN_IF_ERROR(state->CheckCancel());
-    if (next[0].is_null()) {
-      has_null_value = true;
-      continue;
-    }
-    Row value{next[0]};
-    const size_t bytes = MemoryOf(value) + 64;
-    if (values.insert(std::move(value)).second) SQL_RETURN_IF_ERROR(state->Charge(bytes));
+SqlResult<Datum> ExecState::SubplanState::Compute(const sql::Expr& expr, const Datum* row) {
+  SQL_RETURN_IF_ERROR(Open(row));
+  if (expr.subplan_kind == sql::SubplanKind::kArray) return CollectArray(expr);
+  Row first, second;
+  SQL_ASSIGN_OR_RETURN(bool more, root_->Next(&first));
+  if (expr.subplan_kind == sql::SubplanKind::kExists) return Datum::Bool(more);
+  if (!more) return Datum();
+  SQL_ASSIGN_OR_RETURN(more, root_->Next(&second));
+  if (more) {
+    return SqlStatus("21000", "more than one row returned by a subquery used as an expression");
   }
-  values_loaded = true;
-  return {};
+  return expr.all ? Datum::Record(expr.type.definition, std::move(first)) : first[0];
 }
 
-// Compare's answer for equality. Over no rows it is decided whatever the left side is; else NULL on
-// the left leaves it open, an equal value decides it, and without one a NULL among the values
-// leaves it open.
-SqlStatus ExecState::SubplanState::CompareHashed(const sql::Expr& expr, sql::EvalContext& context,
-                                                 const Datum* row, Datum* out) {
-  const bool any = expr.subplan_kind == sql::SubplanKind::kAny;
-  SQL_ASSIGN_OR_RETURN(Datum left, sql::Eval(*expr.args[0], context, row));
-  SQL_RETURN_IF_ERROR(LoadValues(expr.function->args[1]));
-  const bool empty = values.empty() && !has_null_value;
-  if (!empty && left.is_null()) return {};
-  const bool found = !empty && values.contains(Row{left});
-  if (!found && has_null_value) return {};
-  *out = Datum::Bool((found == any) != expr.negated);
-  return {};
+SqlResult<Datum> ExecState::SubplanState::CollectArray(const sql::Expr& expr) {
+  std::vector<Datum> elements;
+  MemoryAccount memory(state_);
+  for (Row row;;) {
+    SQL_ASSIGN_OR_RETURN(const bool more, root_->Next(&row));
+    if (!more) break;
+    SQL_RETURN_IF_ERROR(memory.Charge(row[0].memory_bytes()));
+    elements.push_back(std::move(row[0]));
+  }
+  memory.ReleaseAll();  // whoever keeps the value counts it
+  return sql::MakeArrayOf(expr.type, std::move(elements));
+}
+
+SqlResult<Datum> ExecState::SubplanState::FindInRows(const sql::Expr& expr,
+                                                     sql::EvalContext& context, const Row& left) {
+  if (subplan_.bindings.empty() && rows_ == nullptr) {
+    rows_ = std::make_unique<LazyRows>(state_, *subplan_.plan);
+  }
+  RowStore::Reader reader = rows_ != nullptr ? rows_->rows().NewReader() : RowStore::Reader(nullptr);
+  Datum found = Datum::Bool(false);
+  Row right;
+  for (size_t i = 0;; ++i) {
+    SQL_ASSIGN_OR_RETURN(const bool more,
+                         rows_ != nullptr ? rows_->Get(i, &reader, &right) : root_->Next(&right));
+    if (!more) return found;
+    SQL_ASSIGN_OR_RETURN(const bool decided, CompareOneRow(expr, context, left, right, &found));
+    if (decided) return found;
+  }
+}
+
+SqlStatus ExecState::SubplanState::LoadHashTable(const sql::Expr& expr) {
+  std::vector<sql::Type> types = TypesOf(expr.args);
+  for (size_t i = 0; i < types.size(); ++i) {
+    if (types[i].collation == nullptr) types[i].collation = subplan_.plan->columns[i].type.collation;
+  }
+  complete_rows_ = MakeRowSet(types);
+  rows_with_null_ = MakeRowSet(types);
+  SQL_RETURN_IF_ERROR(Open(nullptr));
+  for (Row row;;) {
+    SQL_ASSIGN_OR_RETURN(const bool more, root_->Next(&row));
+    if (!more) return {};
+    if ((HasNull(row) ? rows_with_null_ : complete_rows_)->insert(row).second) {
+      SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(row) + kHashEntryBytes));
+    }
+  }
+}
+
+// Only two rows without a NULL can be equal. Without such a match, the answer is unknown if a
+// comparison with a NULL in it is.
+SqlResult<Datum> ExecState::SubplanState::FindInHashTable(const sql::Expr& expr,
+                                                          sql::EvalContext& context,
+                                                          const Row& left) {
+  if (!complete_rows_.has_value()) SQL_RETURN_IF_ERROR(LoadHashTable(expr));
+  const bool complete = !HasNull(left);
+  if (complete && complete_rows_->contains(left)) return Datum::Bool(true);
+  Datum found = Datum::Bool(false);
+  for (const RowSet* rows : {&*rows_with_null_, &*complete_rows_}) {
+    if (complete && rows == &*complete_rows_) break;
+    for (const Row& right : *rows) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      SQL_RETURN_IF_ERROR(CompareOneRow(expr, context, left, right, &found).status());
+      if (found.is_null()) return found;
+    }
+  }
+  return found;
 }
 
 }  // namespace borealis::executor

@@ -1,40 +1,39 @@
 // A sub-select inside an expression: EXISTS, scalar, ANY, ALL, ARRAY. Internal to the executor.
 #pragma once
 
-#include <unordered_set>
+#include <memory>
+#include <optional>
+#include <vector>
 
-#include "writer-node/executor/state.h"
+#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
 
 struct ExecState::SubplanState {
-  SubplanState(ExecState* state, const planner::Subplan& plan) : state(state), subplan(plan) {}
+  SubplanState(ExecState* state, const planner::Subplan& plan) : state_(state), subplan_(plan) {}
 
-  // The value of the node over the row of the expression.
+  // Computes the value of the node over the row of the expression.
   SqlStatus Run(const sql::Expr& expr, sql::EvalContext& context, const Datum* row, Datum* out);
 
  private:
-  // Of rows that are kept, only the first `rows_max` are read: always as many for one sub-select.
-  SqlStatus Open(const Datum* row, size_t rows_max);
-  SqlResult<bool> Next(Row* row);
-  SqlStatus Compare(const sql::Expr& expr, sql::EvalContext& context, const Datum* row, Datum* out);
-  // = ANY and <> ALL over rows that are the same for each row of the expression: by a set of the
-  // values.
-  SqlStatus CompareHashed(const sql::Expr& expr, sql::EvalContext& context, const Datum* row,
-                          Datum* out);
-  SqlStatus LoadValues(sql::TypeOid type);
+  SqlStatus Open(const Datum* row);
+  SqlResult<Datum> Compute(const sql::Expr& expr, const Datum* row);
+  SqlResult<Datum> CollectArray(const sql::Expr& expr);
+  // Each returns, for ANY, whether the comparison holds for some row, and for ALL whether it fails
+  // for some row; null if that is unknown.
+  SqlResult<Datum> FindInRows(const sql::Expr& expr, sql::EvalContext& context, const Row& left);
+  SqlResult<Datum> FindInHashTable(const sql::Expr& expr, sql::EvalContext& context,
+                                   const Row& left);
+  SqlStatus LoadHashTable(const sql::Expr& expr);
 
-  ExecState* const state;
-  const planner::Subplan& subplan;
-  OperatorPtr root;
-  // Without bindings the rows are the same for every row of the expression: they are kept.
-  bool kept = false;
-  std::vector<Row> kept_rows;
-  size_t position = 0;
-  // What CompareHashed keeps instead of the rows, once loaded: the values that are not NULL.
-  std::unordered_set<Row, RowHash, RowEqual> values;
-  bool values_loaded = false;
-  bool has_null_value = false;
+  ExecState* const state_;
+  const planner::Subplan& subplan_;
+  OperatorPtr root_;
+  // Without bindings the rows are the same for every row of the expression, so one of these is kept.
+  std::optional<Datum> value_;
+  std::unique_ptr<LazyRows> rows_;
+  std::optional<RowSet> complete_rows_;  // without a NULL
+  std::optional<RowSet> rows_with_null_;
 };
 
 }  // namespace borealis::executor

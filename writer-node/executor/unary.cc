@@ -1,9 +1,10 @@
-// Operators with one child: Filter, Project, Sort, Limit, Distinct, Materialize, LockRows.
+// Operators with one child: Filter, Project, Limit, Distinct, LockRows.
 #include <algorithm>
-#include <functional>
-#include <unordered_set>
+#include <optional>
 
+#include "writer-node/executor/operators.h"
 #include "writer-node/executor/sort.h"
+#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
 
@@ -13,8 +14,14 @@ class FilterOp final : public Operator {
  public:
   FilterOp(ExecState* state, const planner::Filter& node)
       : state_(state), node_(node), child_(Build(state, *node.child)) {}
-  SqlStatus Open() override { return child_->Open(); }
+  SqlStatus Open() override {
+    if (node_.once) {
+      SQL_ASSIGN_OR_RETURN(open_, state_->Passes(node_.condition, {}));
+    }
+    return open_ ? child_->Open() : SqlStatus();
+  }
   SqlResult<bool> Next(Row* row) override {
+    if (node_.once) return open_ ? child_->Next(row) : false;
     for (;;) {
       SQL_ASSIGN_OR_RETURN(bool more, child_->Next(row));
       if (!more) return false;
@@ -27,6 +34,7 @@ class FilterOp final : public Operator {
   ExecState* const state_;
   const planner::Filter& node_;
   OperatorPtr child_;
+  bool open_ = true;
 };
 
 class ProjectOp final : public Operator {
@@ -37,10 +45,7 @@ class ProjectOp final : public Operator {
   SqlResult<bool> Next(Row* row) override {
     SQL_ASSIGN_OR_RETURN(bool more, child_->Next(&input_));
     if (!more) return false;
-    row->resize(node_.exprs.size());
-    for (size_t i = 0; i < node_.exprs.size(); i++) {
-      SQL_RETURN_IF_ERROR(sql::EvalInto(*node_.exprs[i], state_->eval, input_.data(), &(*row)[i]));
-    }
+    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.exprs, input_.data(), row));
     return true;
   }
 
@@ -51,23 +56,13 @@ class ProjectOp final : public Operator {
   Row input_;
 };
 
-// LIMIT's and OFFSET's values: none for NULL; 2201W and 2201X for negative ones.
-SqlResult<std::optional<int64_t>> EvalCount(ExecState* state, const sql::ExprPtr& expr,
-                                            bool limit) {
-  if (expr == nullptr) return std::optional<int64_t>();
-  SQL_ASSIGN_OR_RETURN(Datum value, state->Eval(*expr));
-  if (value.is_null()) return std::optional<int64_t>();
-  if (value.int_value() < 0) {
-    return limit ? SqlStatus("2201W", "LIMIT must not be negative")
-                 : SqlStatus("2201X", "OFFSET must not be negative");
-  }
-  return std::optional<int64_t>(value.int_value());
-}
-
 class LimitOp final : public Operator {
  public:
   LimitOp(ExecState* state, const planner::Limit& node)
-      : state_(state), node_(node), child_(Build(state, *node.child)) {}
+      : state_(state),
+        node_(node),
+        child_(Build(state, *node.child)),
+        ties_(node.ties, TypesOf(node.columns)) {}
   SqlStatus Open() override {
     SQL_ASSIGN_OR_RETURN(limit_, EvalCount(state_, node_.limit, true));
     SQL_ASSIGN_OR_RETURN(auto offset, EvalCount(state_, node_.offset, false));
@@ -76,98 +71,41 @@ class LimitOp final : public Operator {
     return limit_ == 0 ? SqlStatus() : child_->Open();
   }
   SqlResult<bool> Next(Row* row) override {
-    if (limit_.has_value() && given_ >= *limit_) return false;
+    if (limit_.has_value() && given_ >= *limit_) {
+      if (node_.ties.empty() || given_ == 0) return false;
+      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(row));
+      return more && ties_.Compare(last_, *row) == 0;
+    }
     for (; skip_ > 0; skip_--) {
       SQL_ASSIGN_OR_RETURN(bool more, child_->Next(row));
       if (!more) return false;
     }
-    given_++;
-    return child_->Next(row);
+    SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(row));
+    if (++given_ == limit_ && more && !node_.ties.empty()) last_ = *row;
+    return more;
   }
 
  private:
   ExecState* const state_;
   const planner::Limit& node_;
   OperatorPtr child_;
+  const RowLess ties_;
+  Row last_;  // within the limit
   std::optional<int64_t> limit_;
   int64_t skip_ = 0;
   int64_t given_ = 0;
 };
 
-// Sorts in memory; with a limit it keeps the best rows in a heap.
-class SortOp final : public Operator {
- public:
-  SortOp(ExecState* state, const planner::Sort& node)
-      : state_(state),
-        node_(node),
-        child_(Build(state, *node.child)),
-        less_(node.keys, TypesOf(node.child->columns)) {}
-
-  SqlStatus Open() override {
-    Clear();
-    SQL_ASSIGN_OR_RETURN(auto limit, EvalCount(state_, node_.limit, true));
-    SQL_ASSIGN_OR_RETURN(auto offset, EvalCount(state_, node_.offset, false));
-    // Beyond that a heap is not smaller than the input in any sensible case.
-    constexpr int64_t kHeapMax = 1 << 20;
-    bool heap = limit.has_value() && *limit <= kHeapMax && offset.value_or(0) <= kHeapMax;
-    size_t keep = heap ? static_cast<size_t>(*limit + offset.value_or(0)) : SIZE_MAX;
-    const auto less = std::cref(less_);
-    SQL_RETURN_IF_ERROR(child_->Open());
-    Row row;
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, child_->Next(&row));
-      if (!more) break;
-      if (rows_.size() < keep) {
-        SQL_RETURN_IF_ERROR(Charge(row));
-        rows_.push_back(row);
-        if (heap) std::push_heap(rows_.begin(), rows_.end(), less);
-      } else if (keep > 0 && less(row, rows_.front())) {
-        std::pop_heap(rows_.begin(), rows_.end(), less);
-        rows_.back() = row;
-        std::push_heap(rows_.begin(), rows_.end(), less);
-      }
-    }
-    return SortRows(state_, less_, &rows_);
-  }
-
-  SqlResult<bool> Next(Row* row) override {
-    if (position_ == rows_.size()) return false;
-    SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    row->swap(rows_[position_++]);
-    return true;
-  }
-
- private:
-  SqlStatus Charge(const Row& row) {
-    size_t bytes = MemoryOf(row);
-    charged_ += bytes;
-    return state_->Charge(bytes);
-  }
-  void Clear() {
-    rows_.clear();
-    position_ = 0;
-    state_->Release(std::exchange(charged_, 0));
-  }
-
-  ExecState* const state_;
-  const planner::Sort& node_;
-  OperatorPtr child_;
-  const RowLess less_;
-  std::vector<Row> rows_;
-  size_t position_ = 0;
-  size_t charged_ = 0;
-};
-
 class DistinctOp final : public Operator {
  public:
   DistinctOp(ExecState* state, const planner::Distinct& node)
-      : state_(state),
-        node_(node),
+      : node_(node),
         child_(Build(state, *node.child)),
-        seen_(0, RowHash(), RowEqual(TypesOf(node.child->columns, node.slots))) {}
+        seen_(MakeRowSet(TypesOf(node.child->columns, node.slots))),
+        memory_(state) {}
   SqlStatus Open() override {
     seen_.clear();
-    state_->Release(std::exchange(charged_, 0));
+    memory_.ReleaseAll();
     return child_->Open();
   }
   SqlResult<bool> Next(Row* row) override {
@@ -182,66 +120,16 @@ class DistinctOp final : public Operator {
       }
       size_t bytes = MemoryOf(key);
       if (!seen_.insert(std::move(key)).second) continue;
-      charged_ += bytes;
-      SQL_RETURN_IF_ERROR(state_->Charge(bytes));
+      SQL_RETURN_IF_ERROR(memory_.Charge(bytes));
       return true;
     }
   }
 
  private:
-  ExecState* const state_;
   const planner::Distinct& node_;
   OperatorPtr child_;
-  std::unordered_set<Row, RowHash, RowEqual> seen_;
-  size_t charged_ = 0;
-};
-
-// Keeps its rows while the internal parameters stay what they are.
-class MaterializeOp final : public Operator {
- public:
-  MaterializeOp(ExecState* state, const planner::Materialize& node)
-      : state_(state), child_(Build(state, *node.child)) {}
-
-  SqlStatus Open() override {
-    position_ = 0;
-    Row internal(state_->params.begin() +
-                     std::min<ptrdiff_t>(state_->plan.user_params, std::ssize(state_->params)),
-                 state_->params.end());
-    if (loaded_ && std::equal(internal.begin(), internal.end(), internal_.begin(), internal_.end(),
-                              sql::Identical)) {
-      return {};
-    }
-    internal_ = std::move(internal);
-    rows_.clear();
-    state_->Release(std::exchange(charged_, 0));
-    SQL_RETURN_IF_ERROR(child_->Open());
-    Row row;
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, child_->Next(&row));
-      if (!more) break;
-      size_t bytes = MemoryOf(row);
-      charged_ += bytes;
-      SQL_RETURN_IF_ERROR(state_->Charge(bytes));
-      rows_.push_back(row);
-    }
-    loaded_ = true;
-    return {};
-  }
-
-  SqlResult<bool> Next(Row* row) override {
-    if (position_ == rows_.size()) return false;
-    *row = rows_[position_++];
-    return true;
-  }
-
- private:
-  ExecState* const state_;
-  OperatorPtr child_;
-  bool loaded_ = false;
-  Row internal_;
-  std::vector<Row> rows_;
-  size_t position_ = 0;
-  size_t charged_ = 0;
+  RowSet seen_;
+  MemoryAccount memory_;
 };
 
 txn::AccessKind KindOf(parser::LockStrength strength) {
@@ -307,26 +195,20 @@ class LockRowsOp final : public Operator {
 
 }  // namespace
 
-OperatorPtr BuildUnary(ExecState* state, const planner::PlanNode& node) {
-  using planner::NodeKind;
-  switch (node.kind) {
-    case NodeKind::kFilter:
-      return std::make_unique<FilterOp>(state, static_cast<const planner::Filter&>(node));
-    case NodeKind::kProject:
-      return std::make_unique<ProjectOp>(state, static_cast<const planner::Project&>(node));
-    case NodeKind::kSort:
-      return std::make_unique<SortOp>(state, static_cast<const planner::Sort&>(node));
-    case NodeKind::kLimit:
-      return std::make_unique<LimitOp>(state, static_cast<const planner::Limit&>(node));
-    case NodeKind::kDistinct:
-      return std::make_unique<DistinctOp>(state, static_cast<const planner::Distinct&>(node));
-    case NodeKind::kMaterialize:
-      return std::make_unique<MaterializeOp>(state, static_cast<const planner::Materialize&>(node));
-    case NodeKind::kLockRows:
-      return std::make_unique<LockRowsOp>(state, static_cast<const planner::LockRows&>(node));
-    default:
-      CheckFailed("a node with one child", __FILE__, __LINE__);
-  }
+OperatorPtr MakeOperator(ExecState* state, const planner::Filter& node) {
+  return std::make_unique<FilterOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::Project& node) {
+  return std::make_unique<ProjectOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::Limit& node) {
+  return std::make_unique<LimitOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::Distinct& node) {
+  return std::make_unique<DistinctOp>(state, node);
+}
+OperatorPtr MakeOperator(ExecState* state, const planner::LockRows& node) {
+  return std::make_unique<LockRowsOp>(state, node);
 }
 
 }  // namespace borealis::executor

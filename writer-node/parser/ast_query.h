@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,12 +43,16 @@ struct FromSubquery final : FromItem {
   bool lateral = false;
 };
 
+struct FunctionItem {
+  ExprPtr function;  // a FunctionCall, or another expression that is written like one
+  std::vector<ColumnDefinitionItem> column_definitions;
+};
+
 struct FromFunction final : FromItem {
   explicit FromFunction(int loc) : FromItem(FromKind::kFunction, loc) {}
-  ExprPtr function;  // a FunctionCall, or another expression for CURRENT_DATE and its like
+  std::vector<FunctionItem> functions;  // several in ROWS FROM (...)
   bool lateral = false;
   bool ordinality = false;
-  std::vector<ColumnDefinitionItem> column_definitions;
 };
 
 struct FromJoin final : FromItem {
@@ -57,6 +62,7 @@ struct FromJoin final : FromItem {
   FromPtr left;
   FromPtr right;
   std::vector<std::string> using_columns;
+  std::string using_alias;  // USING (...) AS name
   ExprPtr on;  // may be null
 };
 
@@ -67,10 +73,41 @@ struct Target {
   int location = -1;
 };
 
+struct SearchClause {
+  bool breadth_first = false;
+  std::vector<std::string> columns;
+  std::string sequence_column;
+  int location = -1;
+};
+
+struct CycleClause {
+  std::vector<std::string> columns;
+  std::string mark_column;
+  ExprPtr mark_value;
+  ExprPtr mark_default;
+  std::string path_column;
+  int location = -1;
+};
+
+enum class Materialized : uint8_t { kDefault, kAlways, kNever };
+
 struct CommonTable {
   std::string name;
   std::vector<std::string> columns;
-  StatementPtr statement;  // a SelectStmt; a data-changing WITH is refused by the parser
+  StatementPtr statement;  // SELECT, INSERT, UPDATE or DELETE
+  bool recursive = false;  // its list is WITH RECURSIVE
+  Materialized materialized = Materialized::kDefault;
+  std::optional<SearchClause> search;
+  std::optional<CycleClause> cycle;
+  int location = -1;
+};
+
+// An item of GROUP BY. kList is (a, b) or ().
+enum class GroupKind : uint8_t { kExpr, kList, kRollup, kCube, kSets };
+struct GroupItem {
+  GroupKind kind = GroupKind::kExpr;
+  ExprPtr expr;
+  std::vector<GroupItem> items;
   int location = -1;
 };
 
@@ -95,8 +132,9 @@ struct SelectStmt final : Statement {
   std::vector<FromPtr> from;
   ExprPtr where;
   bool group_distinct = false;
-  std::vector<ExprPtr> group_by;
+  std::vector<GroupItem> group_by;
   ExprPtr having;
+  std::vector<WindowSpec> windows;
   std::vector<LockingClause> locking;
 
   // VALUES (op == kNone): rows of equal length.
@@ -116,11 +154,16 @@ struct SelectStmt final : Statement {
   int location = -1;
 };
 
+enum class ExplainFormat : uint8_t { kText, kJson, kYaml, kXml };
+
 struct ExplainStmt final : Statement {
   ExplainStmt() : Statement(StatementKind::kExplain) {}
   bool analyze = false;
   bool verbose = false;
   bool costs = true;
+  bool timing = false;
+  bool summary = false;
+  ExplainFormat format = ExplainFormat::kText;
   std::shared_ptr<Statement> statement;
 };
 

@@ -1,6 +1,75 @@
-#include "writer-node/parser/convert.h"
+#include <algorithm>
+#include <utility>
+
+#include "writer-node/parser/convert_expr.h"
 
 namespace borealis::parser {
+namespace {
+
+GroupItem ConvertGroupItem(Converter& converter, const ::Node* node) {
+  const Converter::Enter enter(&converter);
+  GroupItem out;
+  const ::List* items = nullptr;
+  if (Tag(node) == T_GroupingSet) {
+    const auto* set = As<::GroupingSet>(node);
+    out.kind = set->kind == GROUPING_SET_ROLLUP ? GroupKind::kRollup
+               : set->kind == GROUPING_SET_CUBE ? GroupKind::kCube
+               : set->kind == GROUPING_SET_SETS ? GroupKind::kSets
+                                                : GroupKind::kList;
+    out.location = set->location;
+    items = set->content;
+  } else if (Tag(node) == T_RowExpr && As<::RowExpr>(node)->row_format == COERCE_IMPLICIT_CAST) {
+    out.kind = GroupKind::kList;
+    items = As<::RowExpr>(node)->args;
+  } else {
+    out.expr = converter.Expression(node);
+  }
+  ForEach<::Node>(
+      items, [&](const ::Node* item) { out.items.push_back(ConvertGroupItem(converter, item)); });
+  return out;
+}
+
+CommonTable ConvertCommonTable(Converter& converter, const ::CommonTableExpr* cte) {
+  CommonTable out;
+  out.name = Text(cte->ctename);
+  out.columns = ConvertStrings(cte->aliascolnames);
+  out.location = cte->location;
+  if (cte->ctematerialized == CTEMaterializeAlways) out.materialized = Materialized::kAlways;
+  if (cte->ctematerialized == CTEMaterializeNever) out.materialized = Materialized::kNever;
+  if (Tag(cte->ctequery) == T_SelectStmt) {
+    out.statement = converter.SelectOf(cte->ctequery);
+  } else if (Tag(cte->ctequery) == T_MergeStmt) {
+    Fail("0A000", "MERGE not supported in WITH query", cte->location);
+  } else {
+    const Converter::Enter enter(&converter, 9);
+    out.statement = converter.ConvertDml(cte->ctequery);
+  }
+  if (const ::CTESearchClause* search = cte->search_clause) {
+    out.search = SearchClause{search->search_breadth_first, ConvertStrings(search->search_col_list),
+                              Text(search->search_seq_column), search->location};
+  }
+  if (const ::CTECycleClause* cycle = cte->cycle_clause) {
+    out.cycle = CycleClause{ConvertStrings(cycle->cycle_col_list),
+                            Text(cycle->cycle_mark_column),
+                            converter.Expression(cycle->cycle_mark_value),
+                            converter.Expression(cycle->cycle_mark_default),
+                            Text(cycle->cycle_path_column),
+                            cycle->location};
+  }
+  return out;
+}
+
+ExplainFormat ExplainFormatOf(const ::DefElem* option) {
+  const std::string format = ValueText(option->arg).value_or("");
+  if (format == "text") return ExplainFormat::kText;
+  if (format == "json") return ExplainFormat::kJson;
+  if (format == "yaml") return ExplainFormat::kYaml;
+  if (format == "xml") return ExplainFormat::kXml;
+  Fail("22023", "unrecognized value for EXPLAIN option \"format\": \"" + format + "\"",
+       option->location);
+}
+
+}  // namespace
 
 RelationName ConvertRelation(const ::RangeVar* node) {
   RelationName out{Text(node->catalogname), Text(node->schemaname), Text(node->relname),
@@ -27,17 +96,9 @@ SelectPtr Converter::SelectOf(const void* node) {
 std::vector<CommonTable> Converter::ConvertWith(const ::WithClause* node) {
   std::vector<CommonTable> out;
   if (node == nullptr) return out;
-  if (node->recursive) Unsupported("WITH RECURSIVE", node->location);
   ForEach<::CommonTableExpr>(node->ctes, [&](const ::CommonTableExpr* cte) {
-    if (Tag(cte->ctequery) != T_SelectStmt) {
-      Unsupported("a data-modifying statement in WITH", cte->location);
-    }
-    CommonTable table;
-    table.name = Text(cte->ctename);
-    table.columns = ConvertStrings(cte->aliascolnames);
-    table.location = cte->location;
-    table.statement = SelectOf(cte->ctequery);
-    out.push_back(std::move(table));
+    out.push_back(ConvertCommonTable(*this, cte));
+    out.back().recursive = node->recursive;
   });
   return out;
 }
@@ -105,7 +166,6 @@ void Converter::ConvertPlainSelect(const ::SelectStmt* node, SelectStmt* out) {
   if (node->intoClause != nullptr && node->intoClause != select_into) {
     Fail("42601", "SELECT ... INTO is not allowed here", node->intoClause->rel->location);
   }
-  if (node->windowClause != nullptr) Unsupported("the WINDOW clause");
   ForEach<::List>(node->valuesLists,
                   [&](const ::List* row) { out->values.push_back(Expressions(row)); });
   if (node->distinctClause != nullptr) {
@@ -118,8 +178,13 @@ void Converter::ConvertPlainSelect(const ::SelectStmt* node, SelectStmt* out) {
   out->from = ConvertFromList(node->fromClause);
   out->where = OptionalExpression(node->whereClause);
   out->group_distinct = node->groupDistinct;
-  out->group_by = Expressions(node->groupClause);
+  ForEach<::Node>(node->groupClause, [&](const ::Node* item) {
+    out->group_by.push_back(ConvertGroupItem(*this, item));
+  });
   out->having = OptionalExpression(node->havingClause);
+  ForEach<::WindowDef>(node->windowClause, [&](const ::WindowDef* window) {
+    out->windows.push_back(ConvertWindow(*this, window));
+  });
 }
 
 std::vector<FromPtr> Converter::ConvertFromList(const ::List* list) {
@@ -160,18 +225,32 @@ FromPtr Converter::ConvertFrom(const ::Node* node) {
 }
 
 FromPtr Converter::ConvertRangeFunction(const ::RangeFunction* node) {
-  if (node->is_rowsfrom && Length(node->functions) != 1) Unsupported("ROWS FROM");
   auto out = std::make_unique<FromFunction>(-1);
-  auto* pair = As<::List>(linitial(node->functions));  // the call and its column definitions
-  out->function = Expression(linitial(pair));
-  out->location = out->function->location;
+  const auto define_columns = [&](const ::List* columns) {
+    ForEach<::ColumnDef>(columns, [&](const ::ColumnDef* column) {
+      out->functions.back().column_definitions.push_back(
+          {Text(column->colname), ConvertType(column->typeName)});
+    });
+  };
+  ForEach<::List>(node->functions, [&](const ::List* pair) {  // a call and its column definitions
+    out->functions.push_back({Expression(linitial(pair)), {}});
+    define_columns(As<::List>(lsecond(pair)));
+  });
+  out->location = out->functions[0].function->location;
+  if (node->coldeflist != nullptr) {
+    const char* problem = nullptr;
+    if (node->ordinality) problem = "WITH ORDINALITY cannot be used with a column definition list";
+    if (out->functions.size() > 1) {
+      problem = "ROWS FROM() with multiple functions cannot have a column definition list";
+    } else if (!out->functions[0].column_definitions.empty()) {
+      problem = "multiple column definition lists are not allowed for the same function";
+    }
+    if (problem != nullptr) Fail("42601", problem, out->location);
+    define_columns(node->coldeflist);
+  }
   out->lateral = node->lateral;
   out->ordinality = node->ordinality;
   out->alias = ConvertAlias(node->alias);
-  if (lsecond(pair) != nullptr) Unsupported("ROWS FROM");
-  ForEach<::ColumnDef>(node->coldeflist, [&](const ::ColumnDef* column) {
-    out->column_definitions.push_back({Text(column->colname), ConvertType(column->typeName)});
-  });
   return out;
 }
 
@@ -197,7 +276,7 @@ FromPtr Converter::ConvertJoin(const ::JoinExpr* node) {
   out->left = ConvertFrom(node->larg);
   out->right = ConvertFrom(node->rarg);
   out->using_columns = ConvertStrings(node->usingClause);
-  if (node->join_using_alias != nullptr) Unsupported("an alias of JOIN ... USING");
+  out->using_alias = ConvertAlias(node->join_using_alias).name;
   out->on = OptionalExpression(node->quals);
   out->alias = ConvertAlias(node->alias);
   return out;
@@ -218,6 +297,7 @@ StatementPtr Converter::Convert(const ::Node* node) {
 
 StatementPtr Converter::ConvertExplain(const ::ExplainStmt* node) {
   auto out = std::make_unique<ExplainStmt>();
+  std::optional<bool> timing, summary;
   ForEach<::DefElem>(node->options, [&](const ::DefElem* option) {
     const std::string name = Text(option->defname);
     if (name == "analyze") {
@@ -226,18 +306,21 @@ StatementPtr Converter::ConvertExplain(const ::ExplainStmt* node) {
       out->verbose = BooleanOption(option);
     } else if (name == "costs") {
       out->costs = BooleanOption(option);
+    } else if (name == "timing") {
+      timing = BooleanOption(option);
+    } else if (name == "summary") {
+      summary = BooleanOption(option);
     } else if (name == "format") {
-      const std::string format = ValueText(option->arg).value_or("");
-      if (format != "text") Unsupported("EXPLAIN (FORMAT " + format + ")", option->location);
-    } else if (name == "timing" || name == "summary" || name == "buffers" || name == "settings" ||
-               name == "wal") {
-      if (BooleanOption(option) && name != "timing" && name != "summary") {
-        Unsupported("EXPLAIN (" + name + ")", option->location);
-      }
+      out->format = ExplainFormatOf(option);
+    } else if (name == "buffers" || name == "settings" || name == "wal") {
+      if (BooleanOption(option)) Unsupported("EXPLAIN (" + name + ")", option->location);
     } else {
       Fail("42601", "unrecognized EXPLAIN option \"" + name + "\"", option->location);
     }
   });
+  out->timing = timing.value_or(out->analyze);
+  out->summary = summary.value_or(out->analyze);
+  if (out->timing && !out->analyze) Fail("22023", "EXPLAIN option TIMING requires ANALYZE");
   out->statement = Convert(node->query);
   return out;
 }

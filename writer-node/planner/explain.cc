@@ -1,380 +1,297 @@
-// EXPLAIN's text, in PostgreSQL's style.
-#include <cstdio>
+#include "writer-node/planner/explain.h"
 
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "writer-node/planner/describe.h"
 #include "writer-node/planner/planner_impl.h"
 
 namespace borealis::planner {
 namespace {
 
-std::string Number(double value, int digits) {
+std::string Decimal(double value, int digits) {
   char text[64];
-  std::snprintf(text, sizeof text, "%.*f", digits, value);
+  std::snprintf(text, sizeof text, "%.*f", digits, std::min(value, 1e30));
   return text;
 }
 
-std::string JoinPrefix(JoinKind kind) {
-  switch (kind) {
-    case JoinKind::kInner:
-      return "";
-    case JoinKind::kLeft:
-      return " Left";
-    case JoinKind::kRight:
-      return " Right";
-    case JoinKind::kFull:
-      return " Full";
-    case JoinKind::kSemi:
-      return " Semi";
-    case JoinKind::kAnti:
-      return " Anti";
-  }
-  return "";
+std::string Milliseconds(int64_t microseconds, uint64_t loops = 1) {
+  return Decimal(static_cast<double>(microseconds) / 1000 / static_cast<double>(loops), 3);
 }
 
-// "public.t a" without the schema: "t a", or "t" when the alias is the name.
-std::string TableText(const TableAccess& access) {
-  return access.alias == access.table->name ? access.table->name
-                                            : access.table->name + " " + access.alias;
+// A value of the structured formats: a scalar, or a list or map of further values.
+struct Element {
+  enum class Kind : uint8_t { kString, kNumber, kList, kMap };
+  Kind kind = Kind::kMap;
+  std::string name;  // within a map its key; within a list its tag in XML
+  std::string text = {};
+  std::vector<Element> children = {};
+
+  void Add(Kind child_kind, std::string key, std::string value) {
+    children.push_back({child_kind, std::move(key), std::move(value)});
+  }
+  bool is_scalar() const { return kind == Kind::kString || kind == Kind::kNumber; }
+};
+
+std::string ScalarAsJson(const Element& e) {
+  if (e.kind == Element::Kind::kNumber) return e.text;
+  std::string out = "\"";
+  for (const char c : e.text) {
+    if (static_cast<unsigned char>(c) < ' ') {
+      char escape[8];
+      std::snprintf(escape, sizeof escape, "\\u%04x", c);
+      out += escape;
+      continue;
+    }
+    if (c == '"' || c == '\\') out += '\\';
+    out += c;
+  }
+  return out + "\"";
+}
+
+void WriteJson(const Element& e, const std::string& indent, std::string* out) {
+  if (e.is_scalar()) {
+    *out += ScalarAsJson(e);
+    return;
+  }
+  const bool map = e.kind == Element::Kind::kMap;
+  const std::string inner = indent + "  ";
+  *out += map ? "{" : "[";
+  for (const Element& child : e.children) {
+    *out += (&child == e.children.data() ? "\n" : ",\n") + inner;
+    if (map) *out += "\"" + child.name + "\": ";
+    WriteJson(child, inner, out);
+  }
+  *out += "\n" + indent + (map ? "}" : "]");
+}
+
+// The first line continues the current one.
+void WriteYaml(const Element& e, const std::string& indent, std::string* out) {
+  if (e.is_scalar()) *out += ScalarAsJson(e);
+  const std::string inner = indent + "  ";
+  for (const Element& child : e.children) {
+    if (&child != e.children.data()) *out += "\n" + indent;
+    const bool map = e.kind == Element::Kind::kMap;
+    *out += map ? child.name + ": " : "- ";
+    if (map && !child.is_scalar()) *out += "\n" + inner;
+    WriteYaml(child, inner, out);
+  }
+}
+
+void WriteXml(const Element& e, const std::string& indent, std::string* out) {
+  std::string tag = e.name;
+  std::replace(tag.begin(), tag.end(), ' ', '-');
+  *out += indent + "<" + tag + ">";
+  for (const char c : e.text) {
+    *out += c == '<' ? "&lt;" : c == '>' ? "&gt;" : c == '&' ? "&amp;" : std::string(1, c);
+  }
+  if (!e.is_scalar()) *out += "\n";
+  for (const Element& child : e.children) WriteXml(child, indent + "  ", out);
+  *out += (e.is_scalar() ? "" : indent) + "</" + tag + ">\n";
 }
 
 class Explainer {
  public:
-  Explainer(const Plan& plan, bool costs, bool verbose)
-      : plan_(plan), costs_(costs), verbose_(verbose) {}
+  Explainer(const Plan& plan, const parser::ExplainStmt& options, const Profile& profile)
+      : plan_(plan), options_(options), profile_(profile) {}
 
-  std::vector<std::string> Run() {
-    Node(*plan_.root, 0, "");
-    for (size_t i = 0; i < plan_.subplans.size(); ++i) {
-      lines_.push_back("  SubPlan " + std::to_string(i + 1));
-      Node(*plan_.subplans[i].plan, 1, "->  ");
+  std::vector<std::string> Lines() {
+    AddLines(*plan_.root, 0, false);
+    for (const auto& [name, plan] : SidePlans()) {
+      lines_.push_back("  " + name);
+      AddLines(*plan, 1, false);
     }
+    for (const auto& [name, time] : Summary()) lines_.push_back(name + ": " + time + " ms");
     return std::move(lines_);
   }
 
- private:
-  // Column names of the row an expression reads.
-  using Names = std::vector<std::string>;
+  Element Document() const {
+    Element query{Element::Kind::kMap, "Query"};
+    query.children.push_back(ElementOf(*plan_.root, false, "", ""));
+    for (const auto& [name, time] : Summary()) query.Add(Element::Kind::kNumber, name, time);
+    return {Element::Kind::kList, "explain", "", {std::move(query)}};
+  }
 
-  Names NamesOf(const PlanNode& node) {
-    Names out;
-    std::string prefix;
-    if (const TableAccess* access = Access(node);
-        access != nullptr && node.kind != NodeKind::kLookupJoin) {
-      prefix = many_ ? access->alias + "." : "";
+ private:
+  std::vector<std::pair<std::string, const PlanNode*>> SidePlans() const {
+    std::vector<std::pair<std::string, const PlanNode*>> out;
+    for (const PlannedCte& cte : plan_.ctes) out.emplace_back("CTE " + cte.name, cte.plan.get());
+    for (size_t i = 0; i < plan_.subplans.size(); ++i) {
+      out.emplace_back("SubPlan " + std::to_string(i + 1), plan_.subplans[i].plan.get());
     }
-    if (node.kind == NodeKind::kLookupJoin) {
-      auto& join = static_cast<const LookupJoin&>(node);
-      out = NamesOf(*join.left);
-      if (join.join != JoinKind::kSemi && join.join != JoinKind::kAnti) {
-        for (const auto& column : join.table->columns) {
-          out.push_back(join.alias + "." + column.name);
-        }
-      }
-      return out;
-    }
-    if (node.kind == NodeKind::kNestedLoop || node.kind == NodeKind::kHashJoin) {
-      for (const PlanNode* child : Children(node)) {
-        for (std::string& name : NamesOf(*child)) out.push_back(std::move(name));
-      }
-      return out;
-    }
-    if (node.kind == NodeKind::kFilter || node.kind == NodeKind::kSort ||
-        node.kind == NodeKind::kLimit || node.kind == NodeKind::kMaterialize ||
-        node.kind == NodeKind::kDistinct || node.kind == NodeKind::kLockRows) {
-      return NamesOf(*static_cast<const UnaryNode&>(node).child);
-    }
-    if (node.kind == NodeKind::kProject) {
-      auto& project = static_cast<const Project&>(node);
-      const Names below = NamesOf(*project.child);
-      for (const ExprPtr& e : project.exprs) out.push_back(Text(*e, below));
-      return out;
-    }
-    if (node.kind == NodeKind::kAggregate) {
-      auto& aggregate = static_cast<const Aggregate&>(node);
-      const Names below = NamesOf(*aggregate.child);
-      for (const ExprPtr& key : aggregate.keys) out.push_back(Text(*key, below));
-      for (const AggregateCall& call : aggregate.calls) {
-        std::string text = std::string(call.aggregate->name) + "(";
-        if (call.distinct) text += "DISTINCT ";
-        for (size_t i = 0; i < call.args.size(); ++i) {
-          text += (i == 0 ? "" : ", ") + Text(*call.args[i], below);
-        }
-        if (call.args.empty()) text += "*";
-        out.push_back(text + ")");
-      }
-      return out;
-    }
-    for (const OutputColumn& column : node.columns) out.push_back(prefix + column.name);
     return out;
   }
 
-  static const TableAccess* Access(const PlanNode& node) {
-    switch (node.kind) {
-      case NodeKind::kTableScan:
-        return static_cast<const TableScan*>(&node);
-      case NodeKind::kIndexScan:
-        return static_cast<const IndexScan*>(&node);
-      case NodeKind::kPointGet:
-        return static_cast<const PointGet*>(&node);
-      case NodeKind::kVirtualScan:
-        return static_cast<const VirtualScan*>(&node);
-      case NodeKind::kLookupJoin:
-        return static_cast<const LookupJoin*>(&node);
-      default:
-        return nullptr;
+  std::vector<std::pair<std::string, std::string>> Summary() const {
+    std::vector<std::pair<std::string, std::string>> out;
+    if (!options_.summary) return out;
+    out.emplace_back("Planning Time", Milliseconds(profile_.planning_us));
+    if (options_.analyze) out.emplace_back("Execution Time", Milliseconds(profile_.execution_us));
+    return out;
+  }
+
+  // A projection is part of the node below, as in PostgreSQL, unless everything is wanted.
+  const PlanNode& Shown(const PlanNode& node) const {
+    const bool hidden = node.kind == NodeKind::kFinishWith ||
+                        (node.kind == NodeKind::kProject && !options_.verbose);
+    return hidden ? Shown(*static_cast<const UnaryNode&>(node).child) : node;
+  }
+
+  NodeDescription Describe(const PlanNode& node, bool* qualified) const {
+    *qualified |= Children(node).size() > 1 || node.kind == NodeKind::kLookupJoin;
+    NodeDescription description = DescribeNode(plan_, node, *qualified);
+    if (options_.verbose && !node.columns.empty()) {
+      description.details.insert(description.details.begin(),
+                                 {"Output", ColumnTexts(node, *qualified), true});
     }
+    return description;
   }
 
-  std::string Text(const sql::Expr& e, const Names& names) {
-    return sql::ToString(e, [&](const sql::Expr& column) -> std::string {
-      if (column.slot < names.size()) return names[column.slot];
-      return "$" + std::to_string(column.slot);
-    });
+  NodeProfile Measured(const PlanNode& node) const {
+    const auto found = profile_.nodes.find(&node);
+    return found == profile_.nodes.end() ? NodeProfile() : found->second;
   }
 
-  void Line(int depth, const std::string& text) {
-    lines_.push_back(std::string(static_cast<size_t>(depth) * 6, ' ') + "  " + text);
+  static std::string RowsPerLoop(const NodeProfile& measured) {
+    const uint64_t loops = std::max<uint64_t>(measured.loops, 1);
+    return std::to_string((measured.rows + loops / 2) / loops);
   }
 
-  void Condition(int depth, const char* label, const ExprPtr& e, const Names& names) {
-    if (e != nullptr) Line(depth, std::string(label) + ": " + Text(*e, names));
-  }
-
-  std::string IndexName(const catalog::TableDescriptor& table, IndexId id) {
-    const auto* index = table.FindIndex(id);
-    return index == nullptr ? "?" : index->name;
-  }
-
-  std::string Head(const PlanNode& node) {
-    switch (node.kind) {
-      case NodeKind::kResult:
-        return "Result";
-      case NodeKind::kValues:
-        return "Values Scan";
-      case NodeKind::kTableScan:
-        return std::string("Seq Scan") +
-               (static_cast<const TableScan&>(node).backward ? " Backward on " : " on ") +
-               TableText(static_cast<const TableScan&>(node));
-      case NodeKind::kIndexScan: {
-        auto& scan = static_cast<const IndexScan&>(node);
-        return std::string(scan.index_only ? "Index Only Scan" : "Index Scan") +
-               (scan.backward ? " Backward" : "") + " using " + IndexName(*scan.table, scan.index) +
-               " on " + TableText(scan);
-      }
-      case NodeKind::kPointGet: {
-        auto& get = static_cast<const PointGet&>(node);
-        return "Point Get using " + IndexName(*get.table, get.index) + " on " + TableText(get);
-      }
-      case NodeKind::kVirtualScan:
-        return "Virtual Scan on " + TableText(static_cast<const VirtualScan&>(node));
-      case NodeKind::kFunctionScan: {
-        auto& scan = static_cast<const FunctionScan&>(node);
-        return "Function Scan on " +
-               (scan.function != nullptr ? std::string(scan.function->name) : scan.alias);
-      }
-      case NodeKind::kFilter:
-        return "Filter";
-      case NodeKind::kProject:
-        return "Project";
-      case NodeKind::kNestedLoop: {
-        const JoinKind kind = static_cast<const NestedLoop&>(node).join;
-        return "Nested Loop" + JoinPrefix(kind) + (kind == JoinKind::kInner ? "" : " Join");
-      }
-      case NodeKind::kLookupJoin: {
-        auto& join = static_cast<const LookupJoin&>(node);
-        return "Lookup" + JoinPrefix(join.join) + " Join using " +
-               IndexName(*join.table, join.index) + " on " + TableText(join);
-      }
-      case NodeKind::kHashJoin:
-        return "Hash" + JoinPrefix(static_cast<const HashJoin&>(node).join) + " Join";
-      case NodeKind::kAggregate:
-        return static_cast<const Aggregate&>(node).plain ? "Aggregate" : "HashAggregate";
-      case NodeKind::kDistinct:
-        return "Unique";
-      case NodeKind::kSort:
-        return static_cast<const Sort&>(node).limit != nullptr ? "Top-N Sort" : "Sort";
-      case NodeKind::kLimit:
-        return "Limit";
-      case NodeKind::kSetOp: {
-        auto& op = static_cast<const SetOp&>(node);
-        if (op.op == parser::SetOp::kUnion) return op.all ? "Append" : "HashSetOp Union";
-        return std::string("HashSetOp ") +
-               (op.op == parser::SetOp::kIntersect ? "Intersect" : "Except") +
-               (op.all ? " All" : "");
-      }
-      case NodeKind::kMaterialize:
-        return "Materialize";
-      case NodeKind::kLockRows:
-        return "LockRows";
-      case NodeKind::kInsert:
-        return "Insert on " + static_cast<const DmlNode&>(node).table->name;
-      case NodeKind::kUpdate:
-        return "Update on " + static_cast<const DmlNode&>(node).table->name;
-      case NodeKind::kDelete:
-        return "Delete on " + static_cast<const DmlNode&>(node).table->name;
+  static int Width(const PlanNode& node) {
+    int bytes = 0;
+    for (const OutputColumn& column : node.columns) {
+      const sql::TypeInfo* type = sql::FindType(column.type);
+      bytes += type != nullptr && type->length > 0 ? type->length : 32;
     }
-    return "?";
+    return bytes;
   }
 
-  std::string KeyText(const catalog::TableDescriptor& table, IndexId id, size_t i) {
-    const auto* index = table.FindIndex(id);
-    if (index == nullptr || i >= index->columns.size()) return "?";
-    const auto* column = table.FindColumn(index->columns[i].column);
-    return column == nullptr ? "?" : column->name;
-  }
-
-  void PointDetail(const PointGet& get, int depth) {
-    static const Names kNone;
-    const size_t n = get.keys.empty() ? 0 : get.keys[0].size();
-    std::string text;
-    for (size_t i = 0; i < n; ++i) {
-      if (i > 0) text += " AND ";
-      text += "(" + KeyText(*get.table, get.index, i) + " = ";
-      if (get.array_column == static_cast<int>(i)) {
-        text += "ANY (" + Text(*get.keys[0][i], kNone) + "))";
-      } else if (get.keys.size() > 1) {
-        std::string list;
-        for (const auto& key : get.keys) {
-          list += (list.empty() ? "" : ", ") + Text(*key[i], kNone);
-        }
-        text += "ANY {" + list + "})";
-      } else {
-        text += Text(*get.keys[0][i], kNone) + ")";
-      }
+  std::string ActualText(const NodeProfile& measured) const {
+    if (measured.loops == 0) return " (never executed)";
+    std::string text = " (actual ";
+    if (options_.timing) {
+      text += "time=" + Milliseconds(measured.startup_us, measured.loops) + ".." +
+              Milliseconds(measured.total_us, measured.loops) + " ";
     }
-    Line(depth, "Index Cond: (" + text + ")");
+    return text + "rows=" + RowsPerLoop(measured) + " loops=" + std::to_string(measured.loops) + ")";
   }
 
-  void IndexDetail(const IndexScan& scan, int depth) {
-    static const Names kNone;
-    std::string text;
-    const auto add = [&](size_t i, const char* op, const std::string& value) {
-      if (!text.empty()) text += " AND ";
-      text += "(" + KeyText(*scan.table, scan.index, i) + " " + op + " " + value + ")";
+  void AddLines(const PlanNode& top, size_t depth, bool qualified) {
+    const PlanNode& node = Shown(top);
+    const NodeDescription description = Describe(node, &qualified);
+    std::string line = depth == 0 ? "" : std::string(depth * 6 - 4, ' ') + "->  ";
+    line += description.heading;
+    if (options_.costs) {
+      line += "  (cost=0.00.." + Decimal(node.cost, 2) + " rows=" + Decimal(node.rows, 0) +
+              " width=" + std::to_string(Width(node)) + ")";
+    }
+    if (options_.analyze) line += ActualText(Measured(node));
+    lines_.push_back(std::move(line));
+    for (const NodeProperty& detail : description.details) {
+      line = std::string(depth * 6 + 2, ' ') + detail.name + ": ";
+      for (const std::string& value : detail.values) {
+        line += (&value == detail.values.data() ? "" : ", ") + value;
+      }
+      lines_.push_back(std::move(line));
+    }
+    for (const PlanNode* child : Children(node)) AddLines(*child, depth + 1, qualified);
+  }
+
+  void AddNumbers(const PlanNode& node, Element* out) const {
+    const auto add = [out](const char* name, std::string value) {
+      out->Add(Element::Kind::kNumber, name, std::move(value));
     };
-    std::string any;
-    for (const ExprPtr& e : scan.any) any += (any.empty() ? "" : ", ") + Text(*e, kNone);
-    any = scan.any_is_array ? "ANY (" + any + ")" : "ANY {" + any + "}";
-    for (size_t i = 0; i < scan.equal.size(); ++i) {
-      add(i, "=", scan.equal[i] == nullptr ? any : Text(*scan.equal[i], kNone));
+    if (options_.costs) {
+      add("Startup Cost", "0.00");
+      add("Total Cost", Decimal(node.cost, 2));
+      add("Plan Rows", Decimal(node.rows, 0));
+      add("Plan Width", std::to_string(Width(node)));
     }
-    if (scan.lower) {
-      add(scan.equal.size(), scan.lower->inclusive ? ">=" : ">", Text(*scan.lower->value, kNone));
+    if (!options_.analyze) return;
+    const NodeProfile measured = Measured(node);
+    const uint64_t loops = std::max<uint64_t>(measured.loops, 1);
+    if (options_.timing) {
+      add("Actual Startup Time", Milliseconds(measured.startup_us, loops));
+      add("Actual Total Time", Milliseconds(measured.total_us, loops));
     }
-    if (scan.upper) {
-      add(scan.equal.size(), scan.upper->inclusive ? "<=" : "<", Text(*scan.upper->value, kNone));
-    }
-    if (!text.empty()) Line(depth, "Index Cond: (" + text + ")");
+    add("Actual Rows", RowsPerLoop(measured));
+    add("Actual Loops", std::to_string(measured.loops));
   }
 
-  void Detail(const PlanNode& node, int depth) {
-    const Names own = NamesOf(node);
-    switch (node.kind) {
-      case NodeKind::kPointGet:
-        PointDetail(static_cast<const PointGet&>(node), depth);
-        break;
-      case NodeKind::kIndexScan:
-        IndexDetail(static_cast<const IndexScan&>(node), depth);
-        break;
-      case NodeKind::kFilter:
-        Condition(depth, "Filter", static_cast<const Filter&>(node).condition, own);
-        break;
-      case NodeKind::kNestedLoop:
-        Condition(depth, "Join Filter", static_cast<const NestedLoop&>(node).condition, own);
-        break;
-      case NodeKind::kHashJoin: {
-        auto& join = static_cast<const HashJoin&>(node);
-        const Names left = NamesOf(*join.left), right = NamesOf(*join.right);
-        std::string text;
-        for (size_t i = 0; i < join.left_keys.size(); ++i) {
-          if (i > 0) text += " AND ";
-          text +=
-              "(" + Text(*join.left_keys[i], left) + " = " + Text(*join.right_keys[i], right) + ")";
-        }
-        Line(depth, "Hash Cond: " + text);
-        Condition(depth, "Join Filter", join.condition, own);
-        break;
+  static void AddProperties(const std::vector<NodeProperty>& properties, Element* out) {
+    for (const NodeProperty& property : properties) {
+      if (!property.is_list) {
+        out->Add(Element::Kind::kString, property.name, property.values[0]);
+        continue;
       }
-      case NodeKind::kLookupJoin: {
-        auto& join = static_cast<const LookupJoin&>(node);
-        const Names left = NamesOf(*join.left);
-        std::string text;
-        for (size_t i = 0; i < join.keys.size(); ++i) {
-          if (i > 0) text += " AND ";
-          text +=
-              "(" + KeyText(*join.table, join.index, i) + " = " + Text(*join.keys[i], left) + ")";
-        }
-        Line(depth, "Index Cond: (" + text + ")");
-        Names table;
-        for (const auto& column : join.table->columns) table.push_back(column.name);
-        Condition(depth, "Filter", join.filter, table);
-        Condition(depth, "Join Filter", join.condition, own);
-        return;
+      out->Add(Element::Kind::kList, property.name, "");
+      for (const std::string& value : property.values) {
+        out->children.back().Add(Element::Kind::kString, "Item", value);
       }
-      case NodeKind::kAggregate: {
-        auto& aggregate = static_cast<const Aggregate&>(node);
-        std::string text;
-        for (size_t i = 0; i < aggregate.keys.size(); ++i) {
-          text += (i == 0 ? "" : ", ") + own[i];
-        }
-        if (!text.empty()) Line(depth, "Group Key: " + text);
-        break;
-      }
-      case NodeKind::kSort: {
-        std::string text;
-        for (const SortKey& key : static_cast<const Sort&>(node).keys) {
-          if (!text.empty()) text += ", ";
-          text += own[static_cast<size_t>(key.slot)];
-          if (key.descending) text += " DESC";
-          if (key.nulls_first != key.descending) {
-            text += key.nulls_first ? " NULLS FIRST" : " NULLS LAST";
-          }
-        }
-        Line(depth, "Sort Key: " + text);
-        break;
-      }
-      default:
-        break;
-    }
-    if (const TableAccess* access = Access(node); access != nullptr) {
-      Condition(depth, "Filter", access->filter, own);
     }
   }
 
-  void Node(const PlanNode& node, int depth, const std::string& arrow) {
-    // A projection is part of the node below, as in PostgreSQL, unless everything is wanted.
-    if (node.kind == NodeKind::kProject && !verbose_) {
-      Node(*static_cast<const Project&>(node).child, depth, arrow);
-      return;
+  Element ElementOf(const PlanNode& top, bool qualified, const std::string& relationship,
+                    const std::string& name) const {
+    const PlanNode& node = Shown(top);
+    const NodeDescription description = Describe(node, &qualified);
+    Element out{Element::Kind::kMap, "Plan"};
+    out.Add(Element::Kind::kString, "Node Type", description.type);
+    if (!relationship.empty()) out.Add(Element::Kind::kString, "Parent Relationship", relationship);
+    if (!name.empty()) out.Add(Element::Kind::kString, "Subplan Name", name);
+    AddProperties(description.identity, &out);
+    AddNumbers(node, &out);
+    AddProperties(description.details, &out);
+    Element plans{Element::Kind::kList, "Plans"};
+    for (const PlanNode* child : Children(node)) {
+      plans.children.push_back(
+          ElementOf(*child, qualified, plans.children.empty() ? "Outer" : "Inner", ""));
     }
-    std::string line = arrow + Head(node);
-    if (costs_) {
-      line += "  (cost=0.00.." + Number(node.cost, 2) + " rows=" + Number(node.rows, 0) + ")";
+    if (relationship.empty()) {
+      for (const auto& [side_name, plan] : SidePlans()) {
+        plans.children.push_back(ElementOf(*plan, false, "SubPlan", side_name));
+      }
     }
-    lines_.push_back(std::string(depth == 0 ? 0 : static_cast<size_t>(depth) * 6 - 4, ' ') + line);
-    if (verbose_) {
-      std::string text;
-      for (const std::string& name : NamesOf(node)) text += (text.empty() ? "" : ", ") + name;
-      Line(depth, "Output: " + text);
-    }
-    const bool many = many_;
-    const auto children = Children(node);
-    if (children.size() > 1 || node.kind == NodeKind::kLookupJoin) many_ = true;
-    Detail(node, depth);
-    for (const PlanNode* child : children) Node(*child, depth + 1, "->  ");
-    many_ = many;
+    if (!plans.children.empty()) out.children.push_back(std::move(plans));
+    return out;
   }
 
   const Plan& plan_;
-  bool costs_;
-  bool verbose_;
-  bool many_ = false;  // below a join: names carry their table
+  const parser::ExplainStmt& options_;
+  const Profile& profile_;
   std::vector<std::string> lines_;
 };
 
 }  // namespace
 
+std::vector<std::string> ExplainPlan(const Plan& plan, const parser::ExplainStmt& options,
+                                     const Profile& profile) {
+  Explainer explainer(plan, options, profile);
+  std::string text;
+  switch (options.format) {
+    case parser::ExplainFormat::kText:
+      return explainer.Lines();
+    case parser::ExplainFormat::kJson:
+      WriteJson(explainer.Document(), "", &text);
+      break;
+    case parser::ExplainFormat::kYaml:
+      WriteYaml(explainer.Document(), "", &text);
+      break;
+    case parser::ExplainFormat::kXml:
+      text = "<explain xmlns=\"http://www.postgresql.org/2009/explain\">\n";
+      WriteXml(explainer.Document().children[0], "  ", &text);
+      text += "</explain>";
+      break;
+  }
+  return {text};
+}
+
 std::vector<std::string> ExplainPlan(const Plan& plan, bool costs, bool verbose) {
-  return Explainer(plan, costs, verbose).Run();
+  parser::ExplainStmt options;
+  options.costs = costs;
+  options.verbose = verbose;
+  return ExplainPlan(plan, options, Profile());
 }
 
 }  // namespace borealis::planner

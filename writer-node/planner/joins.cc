@@ -1,30 +1,256 @@
-// FROM: conditions to where they belong, and the order of joins.
+// Builds the joins of FROM in the chosen order.
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
-#include "writer-node/planner/planner_impl.h"
+#include "writer-node/planner/join_graph.h"
 
 namespace borealis::planner {
 namespace {
 
-bool Subset(const std::set<int>& part, const std::set<int>& whole) {
-  return std::includes(whole.begin(), whole.end(), part.begin(), part.end());
+// An outer join changes sides only for a clear gain, because it then loses its order.
+constexpr double kOuterSwapFactor = 4;
+
+Rel PlanProduct(Planner& planner, const Product& product, const SortRequest* sort);
+
+size_t ParamMark(const Planner& planner) {
+  return planner.contexts_.empty() ? 0 : planner.contexts_.back()->uses.size();
 }
 
-bool Touches(const std::set<int>& a, const std::set<int>& b) {
-  return std::any_of(a.begin(), a.end(), [&](int id) { return b.count(id) > 0; });
+// Returns the internal parameters that what was planned since `mark` reads.
+std::vector<int> ParamsSince(const Planner& planner, size_t mark) {
+  if (planner.contexts_.empty()) return {};
+  const std::vector<int>& uses = planner.contexts_.back()->uses;
+  const std::set<int> unique(uses.begin() + static_cast<ptrdiff_t>(mark), uses.end());
+  return {unique.begin(), unique.end()};
 }
 
-std::set<int> IdSet(const std::vector<int>& ids) {
-  return {ids.begin(), ids.end()};
+// One input of a join.
+struct JoinInput {
+  Rel rel;
+  std::vector<int> params;
+};
+
+std::vector<int> BothIds(std::vector<int> left, const std::vector<int>& right) {
+  left.insert(left.end(), right.begin(), right.end());
+  return left;
 }
 
-bool IsInt(sql::TypeOid type) {
-  return type == sql::oid::kInt2 || type == sql::oid::kInt4 || type == sql::oid::kInt8;
+// Completes a join node whose right side has these columns. The left side's order is kept.
+Rel FinishJoin(Planner& planner, std::unique_ptr<JoinNode> join, JoinKind kind, Rel left,
+               const std::vector<OutputColumn>& columns, const std::vector<int>& ids,
+               const std::vector<Conjunct*>& on) {
+  join->join = kind;
+  join->condition = planner.AndOf(on, BothIds(left.ids, ids));
+  std::vector<OutputColumn> all = left.node->columns;
+  if (kind != JoinKind::kSemi && kind != JoinKind::kAnti) {
+    all.insert(all.end(), columns.begin(), columns.end());
+    left.ids = BothIds(std::move(left.ids), ids);
+  }
+  join->columns = std::move(all);
+  if (kind == JoinKind::kRight || kind == JoinKind::kFull) {
+    left.order.clear();
+    left.constant.clear();
+  }
+  join->rows = left.node->rows;
+  join->cost = left.node->cost;
+  join->left = std::move(left.node);
+  left.node = std::move(join);
+  return left;
 }
 
-bool IsEquality(const sql::Expr& e) {
-  return e.kind == sql::ExprKind::kCall && e.function != nullptr && e.function->op == "=" &&
-         e.args.size() == 2;
+Rel LoopJoin(Planner& planner, JoinKind kind, Rel left, Rel right,
+             std::vector<ParamBinding> bindings, const std::vector<Conjunct*>& on) {
+  auto loop = std::make_unique<NestedLoop>();
+  loop->bindings = std::move(bindings);
+  loop->right = std::move(right.node);
+  const std::vector<OutputColumn>& columns = loop->right->columns;
+  return FinishJoin(planner, std::move(loop), kind, std::move(left), columns, right.ids, on);
+}
+
+// The right side is kept in memory, and for as long as its parameters stay the same.
+bool ShouldSwap(JoinKind kind, const JoinInput& left, const JoinInput& right) {
+  if (kind != JoinKind::kInner && kind != JoinKind::kLeft) return false;
+  if (left.params.empty() != right.params.empty()) return left.params.empty();
+  const double factor = kind == JoinKind::kLeft ? kOuterSwapFactor : 1;
+  return right.rel.node->rows > left.rel.node->rows * factor;
+}
+
+Rel HashOrLoop(Planner& planner, JoinKind kind, JoinInput left, JoinInput right,
+               const std::vector<Conjunct*>& on, bool keep_order) {
+  const std::set<int> right_ids(right.rel.ids.begin(), right.rel.ids.end());
+  auto join = std::make_unique<HashJoin>();
+  std::vector<Conjunct*> rest;
+  for (Conjunct* conjunct : on) {
+    const std::optional<HashKey> key = HashKeyOf(planner, *conjunct, right_ids);
+    if (!key.has_value()) {
+      rest.push_back(conjunct);
+      continue;
+    }
+    conjunct->used = true;
+    join->key_types.push_back(key->type);
+    for (auto [input, expr, keys] : {std::tuple{&left, key->other, &join->left_keys},
+                                     std::tuple{&right, key->inner, &join->right_keys}}) {
+      const size_t mark = ParamMark(planner);
+      keys->push_back(planner.Lower(*expr, input->rel.ids));
+      for (int param : ParamsSince(planner, mark)) input->params.push_back(param);
+    }
+  }
+  const bool loop = join->key_types.empty() && kind != JoinKind::kFull;
+  if (!keep_order && (!loop || kind == JoinKind::kInner) && ShouldSwap(kind, left, right)) {
+    std::swap(left, right);
+    std::swap(join->left_keys, join->right_keys);
+    if (kind == JoinKind::kLeft) kind = JoinKind::kRight;
+  }
+  if (loop) {
+    auto keep = std::make_unique<Materialize>();
+    keep->params = std::move(right.params);
+    Stack(std::move(keep), &right.rel);
+    return LoopJoin(planner, kind, std::move(left.rel), std::move(right.rel), {}, rest);
+  }
+  join->right_params = std::move(right.params);
+  join->right = std::move(right.rel.node);
+  const std::vector<OutputColumn>& columns = join->right->columns;
+  return FinishJoin(planner, std::move(join), kind, std::move(left.rel), columns, right.rel.ids,
+                    rest);
+}
+
+Rel JoinByLookup(Planner& planner, Rel left, const JoinLeaf& leaf,
+                 const std::vector<Conjunct*>& on) {
+  const AccessPath path = LookupPath(planner, leaf, on).value();
+  auto join = std::make_unique<LookupJoin>();
+  join->index = path.index->id;
+  join->unique = path.point;
+  join->keys = planner.LowerAll(path.equal_values, left.ids);
+  const auto remaining = [&](std::vector<Conjunct*> conjuncts) {
+    for (Conjunct* conjunct : conjuncts) conjunct->used = true;
+    std::erase_if(conjuncts, [&](const Conjunct* c) {
+      return std::ranges::find(path.equal, c) != path.equal.end();
+    });
+    return conjuncts;
+  };
+  planner.FillAccess(*leaf.table(), join.get(), join.get());
+  const std::vector<int> ids = IdsOf(leaf.table()->columns);
+  join->filter = planner.AndOf(remaining(leaf.own), ids);
+  const std::vector<OutputColumn> columns = std::move(join->columns);
+  return FinishJoin(planner, std::move(join), leaf.kind, std::move(left), columns, ids,
+                    remaining(on));
+}
+
+Rel PlanLeaf(Planner& planner, const JoinLeaf& leaf, const SortRequest* sort) {
+  return leaf.kind == JoinKind::kInner ? PlanItem(planner, *leaf.items[0], leaf.own, sort)
+                                       : PlanProduct(planner, leaf.With({}), sort);
+}
+
+Rel JoinByParameter(Planner& planner, Rel left, const JoinLeaf& leaf,
+                    const std::vector<Conjunct*>& on) {
+  for (Conjunct* conjunct : on) conjunct->used = true;
+  Context context;
+  context.repeated = true;
+  Rel right;
+  {
+    const InnerContext inside(planner, &context);
+    right = PlanProduct(planner, leaf.With(on), nullptr);
+  }
+  std::vector<ParamBinding> bindings = planner.Bindings(context, left.ids);
+  return LoopJoin(planner, leaf.kind, std::move(left), std::move(right), std::move(bindings), {});
+}
+
+class JoinBuilder {
+ public:
+  JoinBuilder(Planner& planner, const Product& product, const SortRequest* sort)
+      : planner_(planner),
+        graph_(MakeJoinGraph(planner, product)),
+        sort_(sort),
+        mark_(ParamMark(planner)),
+        pending_(graph_.conditions) {}
+
+  Rel Build() {
+    if (graph_.leaves.empty()) {
+      rel_.node = std::make_unique<Result>();
+    } else if (graph_.leaves.size() == 1) {
+      Start(graph_.leaves[0]);
+    } else {
+      const std::vector<JoinStep> steps = ChooseJoinOrder(planner_, graph_, sort_);
+      Start(graph_.leaves[steps[0].leaf]);
+      for (size_t i = 1; i < steps.size(); ++i) Join(steps[i]);
+    }
+    // Conditions without columns are tested once, before anything is read.
+    const std::vector<Conjunct*> gates =
+        Take([](const Conjunct& c) { return c.movable && c.ids.empty(); });
+    rel_ = planner_.AddFilter(std::move(rel_), Take([](const Conjunct&) { return true; }));
+    if (!gates.empty()) {
+      auto gate = std::make_unique<Filter>();
+      gate->condition = planner_.AndOf(gates, {});
+      gate->once = true;
+      Stack(std::move(gate), &rel_);
+    }
+    return std::move(rel_);
+  }
+
+ private:
+  template <typename Fn>
+  std::vector<Conjunct*> Take(const Fn& wanted) {
+    std::vector<Conjunct*> out;
+    std::erase_if(pending_, [&](Conjunct* conjunct) {
+      if (!conjunct->used && wanted(*conjunct)) out.push_back(conjunct);
+      return conjunct->used || wanted(*conjunct);
+    });
+    return out;
+  }
+
+  void Start(const JoinLeaf& leaf) {
+    const auto own = [&](const OrderedColumn& column) { return leaf.ids.count(column.id) > 0; };
+    const bool sorts = sort_ != nullptr && (sort_->limited || graph_.leaves.size() == 1) &&
+                       std::ranges::all_of(sort_->columns, own);
+    rel_ = PlanLeaf(planner_, leaf, sorts ? sort_ : nullptr);
+    keep_order_ = sorts && planner_.Satisfies(rel_, *sort_);
+    if (leaf.kind == JoinKind::kInner) return;
+    auto distinct = std::make_unique<Distinct>();
+    distinct->slots = SlotsFor(planner_, leaf.unique_keys, &rel_);
+    Stack(std::move(distinct), &rel_);
+    pending_.insert(pending_.end(), leaf.on.begin(), leaf.on.end());
+  }
+
+  void Join(const JoinStep& step) {
+    const JoinLeaf& leaf = graph_.leaves[step.leaf];
+    switch (step.method) {
+      case JoinMethod::kLookup:
+        rel_ = JoinByLookup(planner_, std::move(rel_), leaf, step.on);
+        break;
+      case JoinMethod::kParameter:
+        rel_ = JoinByParameter(planner_, std::move(rel_), leaf, step.on);
+        break;
+      case JoinMethod::kScan: {
+        JoinInput left{std::move(rel_), ParamsSince(planner_, mark_)};
+        const size_t mark = ParamMark(planner_);
+        JoinInput right{PlanLeaf(planner_, leaf, nullptr), ParamsSince(planner_, mark)};
+        rel_ = HashOrLoop(planner_, leaf.kind, std::move(left), std::move(right), step.on,
+                          keep_order_);
+        break;
+      }
+    }
+    rel_.node->rows = step.total.rows;
+    rel_.node->cost = step.total.cost;
+    const std::set<int> have(rel_.ids.begin(), rel_.ids.end());
+    const std::vector<Conjunct*> ready = Take([&](const Conjunct& c) {
+      return c.movable && !c.ids.empty() && IsSubset(c.ids, have) && !sql::HasSubplans(*c.expr);
+    });
+    rel_ = planner_.AddFilter(std::move(rel_), ready);
+  }
+
+  Planner& planner_;
+  const JoinGraph graph_;
+  const SortRequest* const sort_;
+  const size_t mark_;
+  std::vector<Conjunct*> pending_;
+  Rel rel_;
+  bool keep_order_ = false;
+};
+
+Rel PlanProduct(Planner& planner, const Product& product, const SortRequest* sort) {
+  const NestingGuard nesting(&planner.depth_);
+  return JoinBuilder(planner, product, sort).Build();
 }
 
 }  // namespace
@@ -43,8 +269,12 @@ void Planner::AddConjuncts(const sql::Expr& expr, std::vector<Conjunct>* out) {
 
 ExprPtr Planner::AndOf(const std::vector<Conjunct*>& conjuncts, const std::vector<int>& ids) {
   if (conjuncts.empty()) return nullptr;
+  // Sub-selects last: they cost the most, and may fail on rows that the others drop.
+  std::vector<Conjunct*> ordered = conjuncts;
+  std::stable_partition(ordered.begin(), ordered.end(),
+                        [](const Conjunct* c) { return !sql::HasSubplans(*c->expr); });
   std::vector<ExprPtr> parts;
-  for (Conjunct* c : conjuncts) {
+  for (Conjunct* c : ordered) {
     parts.push_back(Lower(*c->expr, ids));
     c->used = true;
   }
@@ -55,391 +285,49 @@ Rel Planner::AddFilter(Rel rel, const std::vector<Conjunct*>& conjuncts) {
   if (conjuncts.empty()) return rel;
   auto filter = std::make_unique<Filter>();
   filter->condition = AndOf(conjuncts, rel.ids);
-  filter->columns = rel.node->columns;
-  filter->rows = std::max(1.0, rel.node->rows * 0.3);
-  filter->cost = rel.node->cost;
-  filter->child = std::move(rel.node);
-  rel.node = std::move(filter);
+  Stack(std::move(filter), &rel);
+  rel.node->rows = std::max(1.0, rel.node->rows * 0.3);
   return rel;
 }
 
-void Planner::Flatten(const binder::From& from, std::vector<Leaf>* leaves,
-                      std::vector<Conjunct>* conjuncts) {
-  if (from.kind == binder::FromKind::kJoin && from.join == parser::JoinType::kInner) {
-    Flatten(*from.left, leaves, conjuncts);
-    Flatten(*from.right, leaves, conjuncts);
-    if (from.on != nullptr) AddConjuncts(*from.on, conjuncts);
-    return;
-  }
-  Leaf leaf;
-  leaf.from = &from;
-  binder::DefinedColumns(from, &leaf.ids);
-  leaves->push_back(std::move(leaf));
-}
-
-// An item that is no inner join, with the conditions on it alone.
-Rel Planner::PlanItem(const binder::From& from, std::vector<Conjunct*> own,
-                      const SortRequest* sort) {
-  switch (from.kind) {
-    case binder::FromKind::kTable:
-      plan_->reads_virtual_tables |= from.table->is_virtual;
-      return PlanTable(from, std::move(own), sort);
-    case binder::FromKind::kSubquery: {
-      Rel rel = PlanQuery(*from.query, false);
-      rel.ids.assign(rel.node->columns.size(), -1);
-      for (size_t i = 0; i < from.columns.size(); ++i) rel.ids[i] = from.columns[i].id;
-      rel.order.clear();
-      rel.constant.clear();
-      return AddFilter(std::move(rel), own);
-    }
-    case binder::FromKind::kFunction: {
-      auto scan = std::make_unique<FunctionScan>();
-      scan->function = from.function;
-      scan->arg_types = from.arg_types;
-      scan->args = LowerAll(from.args, {});
-      if (from.scalar != nullptr) scan->scalar = Lower(*from.scalar, {});
-      scan->ordinality = from.ordinality;
-      scan->alias = from.alias;
-      scan->rows = from.function != nullptr ? 1000 : 1;
-      scan->cost = scan->rows;
-      Rel rel;
-      for (const auto& column : from.columns) scan->columns.push_back({column.name, column.type});
-      rel.ids = IdsOf(from.columns);
-      rel.node = std::move(scan);
-      return AddFilter(std::move(rel), own);
-    }
-    case binder::FromKind::kJoin: {
-      std::vector<Conjunct> copy;
-      for (Conjunct* c : own) {
-        c->used = true;
-        copy.push_back(*c);
-        copy.back().used = false;
-      }
-      Rel rel = PlanOuterJoin(from, &copy);
-      std::vector<Conjunct*> rest;
-      for (Conjunct& c : copy) {
-        if (!c.used) rest.push_back(&c);
-      }
-      return AddFilter(std::move(rel), rest);
-    }
-  }
-  return {};
-}
-
-// LEFT, RIGHT and FULL joins keep their shape. Conditions from above go into the preserved side,
-// those of ON that read only the other side go into that one. RIGHT is LEFT with the sides changed.
-Rel Planner::PlanOuterJoin(const binder::From& from, std::vector<Conjunct>* above) {
-  const bool full = from.join == parser::JoinType::kFull;
-  const bool right = from.join == parser::JoinType::kRight;
-  const binder::From& outer = right ? *from.right : *from.left;
-  const binder::From& inner = right ? *from.left : *from.right;
-  std::set<int> outer_ids, inner_ids;
-  binder::DefinedColumns(outer, &outer_ids);
-  binder::DefinedColumns(inner, &inner_ids);
-  std::vector<Conjunct> outer_conjuncts;
-  for (Conjunct& c : *above) {
-    if (full || c.used || !c.movable || Touches(c.ids, inner_ids)) continue;
-    outer_conjuncts.push_back(c);
-    c.used = true;
-  }
-  Rel left = PlanFrom({&outer}, &outer_conjuncts, nullptr);
-  std::vector<Conjunct> on;
-  if (from.on != nullptr) AddConjuncts(*from.on, &on);
-  std::vector<Conjunct*> both, right_only;
-  for (Conjunct& c : on) {
-    if (!full && c.movable && !Touches(c.ids, outer_ids) && !sql::HasSubplans(*c.expr)) {
-      right_only.push_back(&c);
-    } else {
-      both.push_back(&c);
-    }
-  }
-  return Join(std::move(left), inner, full ? JoinKind::kFull : JoinKind::kLeft, both, right_only);
-}
-
-// `from` may be any item, an inner join included.
-Rel Planner::Join(Rel left, const binder::From& right, JoinKind kind, std::vector<Conjunct*> on,
-                  std::vector<Conjunct*> right_only) {
-  std::set<int> needs;
-  binder::ForEachExpr(const_cast<binder::From*>(&right),
-                      [&](ExprPtr* e) { binder::CollectColumns(*statement_, **e, &needs); });
-  if (Touches(needs, IdSet(left.ids)) && right.kind != binder::FromKind::kTable) {
-    return LateralLoop(std::move(left), right, kind, on, right_only);
-  }
-  if (right.kind == binder::FromKind::kTable && !right.table->is_virtual &&
-      kind != JoinKind::kFull) {
-    if (auto lookup = TryLookup(&left, right, kind, on, right_only)) return std::move(*lookup);
-  }
-  std::vector<Conjunct> copies;
-  for (Conjunct* c : right_only) {
-    copies.push_back(*c);
-    c->used = true;
-  }
-  Rel inner = PlanFrom({&right}, &copies, nullptr);
-  return HashOrLoop(std::move(left), std::move(inner), kind, on);
-}
-
-Rel Planner::LateralLoop(Rel left, const binder::From& right, JoinKind kind,
-                         const std::vector<Conjunct*>& on,
-                         const std::vector<Conjunct*>& right_only) {
-  Context context;
-  contexts_.push_back(&context);
-  std::vector<Conjunct> copies;
-  for (Conjunct* c : right_only) {
-    copies.push_back(*c);
-    c->used = true;
-  }
-  Rel inner = PlanFrom({&right}, &copies, nullptr);
-  contexts_.pop_back();
-  auto loop = std::make_unique<NestedLoop>();
-  loop->join = kind;
-  loop->bindings = Bindings(context, left.ids);
-  loop->rows = std::max(1.0, left.node->rows * inner.node->rows);
-  loop->cost = left.node->cost + left.node->rows * inner.node->cost;
-  Rel out;
-  out.ids = left.ids;
-  out.ids.insert(out.ids.end(), inner.ids.begin(), inner.ids.end());
-  out.order = left.order;
-  out.constant = left.constant;
-  loop->condition = AndOf(on, out.ids);
-  loop->columns = left.node->columns;
-  loop->columns.insert(loop->columns.end(), inner.node->columns.begin(), inner.node->columns.end());
-  loop->left = std::move(left.node);
-  loop->right = std::move(inner.node);
-  out.node = std::move(loop);
-  return out;
-}
-
-// An index of the right table whose leading columns equal expressions over the left row.
-std::optional<Rel> Planner::TryLookup(Rel* left, const binder::From& right, JoinKind kind,
-                                      const std::vector<Conjunct*>& on,
-                                      const std::vector<Conjunct*>& right_only) {
-  std::vector<Conjunct*> all = on;
-  all.insert(all.end(), right_only.begin(), right_only.end());
-  const double rows = RowCount(*right.table);
-  std::optional<AccessPath> best;
-  std::vector<const catalog::IndexDescriptor*> indexes = {&right.table->primary};
-  for (const auto& index : right.table->secondary) indexes.push_back(&index);
-  for (const auto* index : indexes) {
-    auto path = PathOf(right, *index, rows, all, /*lists=*/false);
-    if (!path || path->equal.empty()) continue;
-    const bool joins = std::any_of(path->equal.begin(), path->equal.end(), [&](const Conjunct* c) {
-      return std::find(on.begin(), on.end(), c) != on.end();
-    });
-    if (!joins) continue;
-    if (!best || path->cost < best->cost) best = std::move(path);
-  }
-  if (!best) return std::nullopt;
-  const double each = best->point ? 1.0 : std::max(1.0, std::min(best->rows, rows));
-  const double lookup_cost = left->node->rows * (best->point ? 1.5 : each * 2.5);
-  if (lookup_cost > rows + left->node->rows) return std::nullopt;  // a hash join is cheaper
-  auto join = std::make_unique<LookupJoin>();
-  join->join = kind;
-  join->index = best->index->id;
-  join->unique = best->point;
-  join->keys = LowerAll(best->equal_values, left->ids);
-  std::vector<Conjunct*> filter, condition;
-  for (Conjunct* c : all) {
-    if (std::find(best->equal.begin(), best->equal.end(), c) != best->equal.end()) {
-      c->used = true;
-      continue;
-    }
-    const bool own = std::find(right_only.begin(), right_only.end(), c) != right_only.end();
-    (own ? filter : condition).push_back(c);
-  }
-  FillAccess(right, join.get(), join.get());
-  std::vector<OutputColumn> right_columns = std::move(join->columns);
-  join->columns = left->node->columns;
-  join->columns.insert(join->columns.end(), right_columns.begin(), right_columns.end());
-  const std::vector<int> right_ids = IdsOf(right.columns);
-  join->filter = AndOf(filter, right_ids);
-  Rel out;
-  out.ids = left->ids;
-  out.ids.insert(out.ids.end(), right_ids.begin(), right_ids.end());
-  out.order = left->order;
-  out.constant = left->constant;
-  join->condition = AndOf(condition, out.ids);
-  join->rows = std::max(1.0, left->node->rows * each);
-  join->cost = left->node->cost + lookup_cost;
-  join->left = std::move(left->node);
-  out.node = std::move(join);
-  return out;
-}
-
-Rel Planner::HashOrLoop(Rel left, Rel right, JoinKind kind, const std::vector<Conjunct*>& on) {
-  // The right side is what is kept in memory: make it the smaller one where the sides may change.
-  if (kind == JoinKind::kInner && right.node->rows > left.node->rows) std::swap(left, right);
-  const std::set<int> left_ids = IdSet(left.ids), right_ids = IdSet(right.ids);
-  std::vector<ExprPtr> left_keys, right_keys;
-  std::vector<Conjunct*> rest;
-  for (Conjunct* c : on) {
-    bool taken = false;
-    if (IsEquality(*c->expr) && c->movable && !sql::HasSubplans(*c->expr)) {
-      std::set<int> a, b;
-      binder::CollectColumns(*statement_, *c->expr->args[0], &a);
-      binder::CollectColumns(*statement_, *c->expr->args[1], &b);
-      const bool straight = Touches(a, left_ids) && !Touches(a, right_ids) &&
-                            Touches(b, right_ids) && !Touches(b, left_ids);
-      const bool crossed = Touches(b, left_ids) && !Touches(b, right_ids) &&
-                           Touches(a, right_ids) && !Touches(a, left_ids);
-      const sql::Expr& l = *c->expr->args[straight ? 0 : 1];
-      const sql::Expr& r = *c->expr->args[straight ? 1 : 0];
-      // The values must be of one type, or integers, to hash alike.
-      const auto& types = c->expr->function->args;
-      const bool comparable = types[0] == types[1] || (IsInt(types[0]) && IsInt(types[1]));
-      if ((straight || crossed) && comparable) {
-        left_keys.push_back(Lower(l, left.ids));
-        right_keys.push_back(Lower(r, right.ids));
-        c->used = true;
-        taken = true;
-      }
-    }
-    if (!taken) rest.push_back(c);
-  }
-  Rel out;
-  out.ids = left.ids;
-  out.ids.insert(out.ids.end(), right.ids.begin(), right.ids.end());
-  std::vector<OutputColumn> columns = left.node->columns;
-  columns.insert(columns.end(), right.node->columns.begin(), right.node->columns.end());
-  if (!left_keys.empty() || kind == JoinKind::kFull) {
-    auto join = std::make_unique<HashJoin>();
-    join->join = kind;
-    join->left_keys = std::move(left_keys);
-    join->right_keys = std::move(right_keys);
-    join->condition = AndOf(rest, out.ids);
-    join->rows = std::max({1.0, left.node->rows, right.node->rows});
-    join->cost = left.node->cost + right.node->cost + left.node->rows + right.node->rows;
-    join->left = std::move(left.node);
-    join->right = std::move(right.node);
-    join->columns = std::move(columns);
-    out.node = std::move(join);
-    return out;
-  }
-  auto loop = std::make_unique<NestedLoop>();
-  loop->join = kind;
-  loop->condition = AndOf(rest, out.ids);
-  loop->rows = std::max(1.0, left.node->rows * right.node->rows * (rest.empty() ? 1.0 : 0.3));
-  loop->cost = left.node->cost + right.node->cost + left.node->rows * right.node->rows;
-  auto keep = std::make_unique<Materialize>();
-  keep->columns = right.node->columns;
-  keep->rows = right.node->rows;
-  keep->cost = right.node->cost;
-  keep->child = std::move(right.node);
-  loop->left = std::move(left.node);
-  loop->right = std::move(keep);
-  loop->columns = std::move(columns);
-  out.order = left.order;
-  out.constant = left.constant;
-  out.node = std::move(loop);
-  return out;
-}
-
-Rel Planner::PlanLeaf(Leaf* leaf, std::vector<Conjunct>* conjuncts, const SortRequest* sort) {
-  (void)conjuncts;
-  leaf->joined = true;
-  return PlanItem(*leaf->from, leaf->own, sort);
-}
-
-Rel Planner::JoinLeaf(Rel left, Leaf* leaf, std::vector<Conjunct>* conjuncts) {
-  leaf->joined = true;
-  std::set<int> have = IdSet(left.ids);
-  have.insert(leaf->ids.begin(), leaf->ids.end());
-  std::vector<Conjunct*> on;
-  for (Conjunct& c : *conjuncts) {
-    const bool own = std::find(leaf->own.begin(), leaf->own.end(), &c) != leaf->own.end();
-    if (c.used || own || !c.movable || sql::HasSubplans(*c.expr)) continue;
-    std::set<int> mine;
-    for (int id : c.ids) {
-      if (used_.count(id) > 0) mine.insert(id);
-    }
-    if (Touches(c.ids, leaf->ids) && Subset(mine, have)) on.push_back(&c);
-  }
-  return Join(std::move(left), *leaf->from, JoinKind::kInner, on, leaf->own);
-}
-
-// Joins the items as a product under the conditions; those that cannot be moved (volatile, or with
-// sub-selects over several leaves) are applied at the end.
 Rel Planner::PlanFrom(const std::vector<const binder::From*>& items,
                       std::vector<Conjunct>* conjuncts, const SortRequest* sort) {
-  std::vector<Leaf> leaves;
-  for (const binder::From* item : items) Flatten(*item, &leaves, conjuncts);
-  std::set<int> all_ids;
-  for (const Leaf& leaf : leaves) all_ids.insert(leaf.ids.begin(), leaf.ids.end());
-  // Numbers of outer queries are given: within this FROM only its own count.
-  for (Conjunct& c : *conjuncts) {
-    std::set<int> mine;
-    for (int id : c.ids) {
-      if (all_ids.count(id) > 0) mine.insert(id);
-    }
-    c.ids = std::move(mine);
+  Product product;
+  for (const binder::From* item : items) product.Add(*item);
+  for (Conjunct& conjunct : *conjuncts) {
+    product.conditions.push_back(conjunct.expr);
+    conjunct.used = true;
   }
-  for (Leaf& leaf : leaves) {
-    std::set<int> reads;
-    binder::ForEachExpr(const_cast<binder::From*>(leaf.from),
-                        [&](ExprPtr* e) { binder::CollectColumns(*statement_, **e, &reads); });
-    for (int id : reads) {
-      if (all_ids.count(id) > 0 && leaf.ids.count(id) == 0) leaf.needs.insert(id);
-    }
-    for (Conjunct& c : *conjuncts) {
-      if (c.movable && !c.ids.empty() && Subset(c.ids, leaf.ids)) leaf.own.push_back(&c);
-    }
+  return PlanProduct(*this, product, sort);
+}
+
+Rel PlanFullJoin(Planner& planner, const binder::From& from) {
+  const auto plan_side = [&](const binder::From& side) {
+    Product product;
+    product.Add(side);
+    const size_t mark = ParamMark(planner);
+    return JoinInput{PlanProduct(planner, product, nullptr), ParamsSince(planner, mark)};
+  };
+  JoinInput left = plan_side(*from.left);
+  JoinInput right = plan_side(*from.right);
+  const Estimate total{std::max(left.rel.node->rows, right.rel.node->rows),
+                       left.rel.node->cost + right.rel.node->cost};
+  std::vector<Conjunct> conjuncts;
+  if (from.on != nullptr) planner.AddConjuncts(*from.on, &conjuncts);
+  std::vector<Conjunct*> on;
+  on.reserve(conjuncts.size());
+  for (Conjunct& conjunct : conjuncts) on.push_back(&conjunct);
+  Rel rel = HashOrLoop(planner, JoinKind::kFull, std::move(left), std::move(right), on, false);
+  rel.node->rows = total.rows;
+  rel.node->cost = total.cost + total.rows;
+  std::vector<const sql::Expr*> merged;
+  merged.reserve(from.merged.size());
+  for (const ExprPtr& value : from.merged) merged.push_back(value.get());
+  const std::vector<int> slots = SlotsFor(planner, merged, &rel);
+  for (size_t i = 0; i < slots.size(); ++i) {
+    rel.ids[static_cast<size_t>(slots[i])] = from.columns[i].id;
   }
-  Rel rel;
-  if (leaves.empty()) {
-    auto result = std::make_unique<Result>();
-    rel.node = std::move(result);
-  } else {
-    // Start with the cheapest leaf, by a rough guess that prefers given keys.
-    Leaf* first = nullptr;
-    double first_rows = 0;
-    for (Leaf& leaf : leaves) {
-      if (!leaf.needs.empty()) continue;
-      double rows = 1000;
-      if (leaf.from->kind == binder::FromKind::kTable) {
-        rows = RowCount(*leaf.from->table);
-        if (!leaf.from->table->is_virtual) {
-          for (size_t i = 0; i <= leaf.from->table->secondary.size(); ++i) {
-            const auto& index =
-                i == 0 ? leaf.from->table->primary : leaf.from->table->secondary[i - 1];
-            if (auto path = PathOf(*leaf.from, index, rows, leaf.own)) {
-              rows = std::min(rows, path->rows);
-            }
-          }
-        }
-        for (size_t i = 0; i < leaf.own.size(); ++i) rows = std::max(1.0, rows * 0.5);
-      }
-      if (first == nullptr || rows < first_rows) {
-        first = &leaf;
-        first_rows = rows;
-      }
-    }
-    if (first == nullptr) {
-      throw PlanFailure{sql::InternalError("FROM items depend on one another in a circle")};
-    }
-    rel = PlanLeaf(first, conjuncts, leaves.size() == 1 ? sort : nullptr);
-    for (size_t joined = 1; joined < leaves.size(); ++joined) {
-      // A leaf that a condition connects to what is there, before one that multiplies.
-      Leaf* next = nullptr;
-      bool next_connected = false;
-      const std::set<int> have = IdSet(rel.ids);
-      for (Leaf& leaf : leaves) {
-        if (leaf.joined || !Subset(leaf.needs, have)) continue;
-        bool connected = !leaf.needs.empty();
-        for (const Conjunct& c : *conjuncts) {
-          connected |= IsEquality(*c.expr) && Touches(c.ids, leaf.ids) && Touches(c.ids, have);
-        }
-        if (next == nullptr || (connected && !next_connected)) {
-          next = &leaf;
-          next_connected = connected;
-        }
-      }
-      rel = JoinLeaf(std::move(rel), next, conjuncts);
-    }
-  }
-  std::vector<Conjunct*> rest;
-  for (Conjunct& c : *conjuncts) {
-    if (!c.used) rest.push_back(&c);
-  }
-  return AddFilter(std::move(rel), rest);
+  return rel;
 }
 
 }  // namespace borealis::planner

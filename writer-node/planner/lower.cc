@@ -21,6 +21,7 @@ ExprPtr Planner::ParamFor(int id, sql::Type type) {
     it->second = ++plan_->total_params;
     context.order.emplace_back(id, type);
   }
+  context.uses.push_back(it->second);
   return sql::MakeParam(static_cast<uint32_t>(it->second - 1), type);
 }
 
@@ -39,6 +40,8 @@ std::vector<ParamBinding> Planner::Bindings(const Context& inner,
 
 uint32_t Planner::PlanSubquery(uint32_t subquery, const std::vector<int>& ids) {
   Context context;
+  context.repeated =
+      !binder::OuterColumns(*statement_, statement_->subqueries[subquery].query.get()).empty();
   contexts_.push_back(&context);
   Rel rel = PlanQuery(*statement_->subqueries[subquery].query, true);
   contexts_.pop_back();

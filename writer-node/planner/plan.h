@@ -30,22 +30,11 @@
 
 namespace borealis::planner {
 
-// A set-returning function in FROM. Yields the function's columns, then the ordinal (int8) if asked
-// for.
-struct FunctionScan final : PlanNode {
-  FunctionScan() : PlanNode(NodeKind::kFunctionScan) {}
-  const sql::Function* function = nullptr;  // returns_set
-  std::vector<sql::TypeOid> arg_types;      // as resolved
-  std::vector<ExprPtr> args;  // over parameters; a strict function with a NULL: no rows
-  ExprPtr scalar;             // instead of a function: one row of this value
-  bool ordinality = false;
-  std::string alias;
-};
-
 // The child's rows for which it is true.
 struct Filter final : UnaryNode {
   Filter() : UnaryNode(NodeKind::kFilter) {}
   ExprPtr condition;
+  bool once = false;  // it is over parameters, and tested before the child is opened
 };
 
 // One row of `exprs` for each of the child's.
@@ -74,26 +63,30 @@ struct Limit final : UnaryNode {
   Limit() : UnaryNode(NodeKind::kLimit) {}
   ExprPtr limit;
   ExprPtr offset;
+  std::vector<SortKey> ties;  // WITH TIES: rows equal to the last one in these follow it
 };
 
 struct AggregateCall {
   const sql::Aggregate* aggregate = nullptr;
-  std::vector<sql::TypeOid> arg_types;  // as resolved
+  std::vector<ExprPtr> direct_args;  // of an ordered-set aggregate, over the group's keys
   std::vector<ExprPtr> args;            // over the child's row; none for count(*)
   bool distinct = false;
   ExprPtr filter;                 // may be null
-  std::vector<ExprPtr> order_by;  // over the child's row; order_keys[i].slot = i
-                                  // Without: keys are of the arguments.
-  std::vector<SortKey> order_keys;
+  std::vector<ExprPtr> order_by;  // over the child's row
+  std::vector<SortKey> order_keys;  // over the values of order_by followed by those of args
   sql::Type type;  // of the result
 };
 
-// Groups by the values of `keys`; yields the keys, then the calls' results. Without keys exactly
-// one row, also of no input (`plain`). NULLs are one group. Order unspecified.
+// Groups the rows by each set of keys. Yields the keys (NULL where not in the set), the calls'
+// results, then the GROUPING masks. An empty set has exactly one group, also of no input. NULLs are
+// one group. Order unspecified.
 struct Aggregate final : UnaryNode {
   Aggregate() : UnaryNode(NodeKind::kAggregate) {}
   std::vector<ExprPtr> keys;
+  std::vector<std::vector<int>> sets;  // positions in keys
+  std::vector<int> dependent_keys;     // in no set: they have one value in each group
   std::vector<AggregateCall> calls;
+  std::vector<std::vector<int>> groupings;
   bool plain = false;
 };
 
@@ -104,10 +97,10 @@ struct Distinct final : UnaryNode {
   std::vector<int> slots;
 };
 
-// The child's rows, kept for as long as one opening of the NestedLoop above, which reads them again
-// for each left row.
+// The child's rows, kept for later openings.
 struct Materialize final : UnaryNode {
   Materialize() : UnaryNode(NodeKind::kMaterialize) {}
+  std::vector<int> params;  // the internal parameters that the child reads
 };
 
 // SELECT ... FOR UPDATE and its like: locks the rows of these tables, found by their primary key at
@@ -156,10 +149,10 @@ struct HashJoin final : JoinNode {
   HashJoin() : JoinNode(NodeKind::kHashJoin) {}
   PlanPtr right;
   std::vector<ExprPtr> left_keys;   // over the left row
-  std::vector<ExprPtr> right_keys;  // over the right row; types equal to the left's
-  // NOT IN: a NULL key on either side makes the anti join's answer unknown, so the left row is
-  // dropped.
-  bool null_aware = false;
+  std::vector<ExprPtr> right_keys;  // over the right row
+  std::vector<sql::Type> key_types;  // to hash and compare both sides by
+  // The internal parameters that the right side reads. The table is kept until one changes.
+  std::vector<int> right_params;
 };
 
 // UNION ALL appends; the others compare whole rows, NULLs being equal.
@@ -182,6 +175,12 @@ struct Subplan {
       bindings;  // over the row of the expression; empty: run once, keep the answer
 };
 
+// A WITH query that is evaluated once.
+struct PlannedCte {
+  std::string name;
+  PlanPtr plan;
+};
+
 // A constant like 'users'::regclass: the name, and what it was looked up to be.
 struct NameDependency {
   sql::TypeOid type = 0;
@@ -189,7 +188,7 @@ struct NameDependency {
   uint32_t oid = 0;
 };
 
-enum class CommandKind : uint8_t { kSelect, kInsert, kUpdate, kDelete };
+enum class CommandKind : uint8_t { kSelect, kInsert, kUpdate, kDelete, kMerge };
 // Returns "SELECT", "INSERT" and so on.
 inline const char* CommandName(CommandKind command) {
   constexpr const char* kNames[] = {"SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"};
@@ -200,6 +199,7 @@ struct Plan {
   CommandKind command = CommandKind::kSelect;
   PlanPtr root;
   std::vector<Subplan> subplans;
+  std::vector<PlannedCte> ctes;
   // The columns for the client: those of the root, of which the first `visible` are sent.
   std::vector<OutputColumn> columns;
   size_t visible = 0;

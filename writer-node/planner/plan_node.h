@@ -43,6 +43,15 @@ enum class NodeKind : uint8_t {
   kInsert,
   kUpdate,
   kDelete,
+  kMerge,
+  kSequenceScan,
+  kCteScan,
+  kWorkTableScan,
+  kProjectSet,
+  kWindowAgg,
+  kHashIndex,
+  kRecursiveUnion,
+  kFinishWith,
 };
 
 // Where an output column comes from, for RowDescription; zeros: computed.

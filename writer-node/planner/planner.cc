@@ -1,83 +1,87 @@
-// The planner's entry point.
+// The planner's entry point, and what a plan says about itself.
 #include <algorithm>
+#include <utility>
 
 #include "writer-node/planner/plan_modify.h"
+#include "writer-node/planner/select.h"
 
 namespace borealis::planner {
+namespace {
+
+// Returns whether stored tables are read by whole unique keys only, at most a few dozen of them.
+bool ReadsPointsOnly(const PlanNode& node, int* gets) {
+  constexpr int kMaxGets = 64;
+  if (node.kind == NodeKind::kPointGet) {
+    const auto& get = static_cast<const PointGet&>(node);
+    *gets += static_cast<int>(get.keys.size());
+    return get.array_column < 0 && *gets <= kMaxGets;
+  }
+  const std::vector<const PlanNode*> children = Children(node);
+  if (children.empty()) {
+    return node.kind == NodeKind::kResult || node.kind == NodeKind::kValues ||
+           node.kind == NodeKind::kFunctionScan;
+  }
+  return node.kind != NodeKind::kLookupJoin && node.kind != NodeKind::kNestedLoop &&
+         std::ranges::all_of(children, [&](const auto* c) { return ReadsPointsOnly(*c, gets); });
+}
+
+bool ReadsPointsOnly(const Plan& plan) {
+  int gets = 0;
+  return plan.ctes.empty() && ReadsPointsOnly(*plan.root, &gets) &&
+         std::ranges::all_of(plan.subplans, [&](const Subplan& subplan) {
+           return subplan.bindings.empty() && ReadsPointsOnly(*subplan.plan, &gets);
+         });
+}
+
+void SimplifyAll(Planner& planner) {
+  binder::Statement* statement = planner.statement_;
+  if (statement->select != nullptr) Simplify(statement, statement->select.get());
+  for (const auto& table : statement->ctes) {
+    if (table->query != nullptr) Simplify(statement, table->query.get());
+  }
+  for (binder::Subquery& subquery : statement->subqueries) Simplify(statement, subquery.query.get());
+}
+
+// WITH queries that change rows run to their end whether or not anything reads them.
+void FinishModifyingCtes(Planner& planner) {
+  auto finish = std::make_unique<FinishWith>();
+  for (const auto& table : planner.statement_->ctes) {
+    if (table->modify != nullptr) finish->ctes.push_back(PlanCte(planner, *table));
+  }
+  if (finish->ctes.empty()) return;
+  Plan& plan = *planner.plan_;
+  plan.modifying_ctes = true;
+  plan.read_only = false;
+  Rel rel;
+  rel.node = std::move(plan.root);
+  Stack(std::move(finish), &rel);
+  plan.root = std::move(rel.node);
+}
+
+void CopyDependencies(binder::Statement* statement, Plan* plan) {
+  plan->search_path = std::move(statement->search_path);
+  plan->dependencies = std::move(statement->tables);
+  plan->changed = statement->changed;
+  plan->inbound = statement->inbound.size();
+  plan->privileges = std::move(statement->privileges);
+  plan->types = std::move(statement->types);
+  if (!plan->types.empty()) plan->types_catalog = statement->catalog;
+  for (const binder::NamedObject& named : statement->names) {
+    plan->names.push_back({named.type, named.text, named.oid});
+  }
+}
+
+}  // namespace
 
 Planner::Planner(binder::Statement* statement, const PlannerOptions& options)
-    : statement_(statement), options_(options), plan_(std::make_shared<Plan>()) {
-  binder::CollectColumns(statement, &used_);
-  if (statement->modify == nullptr) return;
-  binder::ForEachExpr(statement->modify.get(), [&](ExprPtr* e) {
-    if (*e != nullptr) binder::CollectColumns(*statement_, **e, &used_);
-  });
-}
-
-std::vector<const PlanNode*> Children(const PlanNode& node) {
-  switch (node.kind) {
-    case NodeKind::kFilter:
-    case NodeKind::kProject:
-    case NodeKind::kAggregate:
-    case NodeKind::kDistinct:
-    case NodeKind::kSort:
-    case NodeKind::kLimit:
-    case NodeKind::kMaterialize:
-    case NodeKind::kLockRows:
-    case NodeKind::kInsert:
-    case NodeKind::kUpdate:
-    case NodeKind::kDelete:
-      return {static_cast<const UnaryNode&>(node).child.get()};
-    case NodeKind::kNestedLoop: {
-      auto& join = static_cast<const NestedLoop&>(node);
-      return {join.left.get(), join.right.get()};
-    }
-    case NodeKind::kHashJoin: {
-      auto& join = static_cast<const HashJoin&>(node);
-      return {join.left.get(), join.right.get()};
-    }
-    case NodeKind::kLookupJoin:
-      return {static_cast<const LookupJoin&>(node).left.get()};
-    case NodeKind::kSetOp: {
-      auto& op = static_cast<const SetOp&>(node);
-      return {op.left.get(), op.right.get()};
-    }
-    default:
-      return {};
-  }
-}
-
-// No scan of a stored table but by whole unique keys, at most a few dozen of them.
-bool Planner::PointOnly(const PlanNode& node, int* gets) const {
-  constexpr int kMaxGets = 64;
-  switch (node.kind) {
-    case NodeKind::kTableScan:
-    case NodeKind::kIndexScan:
-    case NodeKind::kLookupJoin:
-    case NodeKind::kVirtualScan:
-      return false;
-    case NodeKind::kPointGet: {
-      auto& get = static_cast<const PointGet&>(node);
-      if (get.array_column >= 0) return false;
-      *gets += static_cast<int>(get.keys.size());
-      return *gets <= kMaxGets;
-    }
-    case NodeKind::kNestedLoop:
-      return false;
-    default:
-      break;
-  }
-  const auto children = Children(node);
-  return std::all_of(children.begin(), children.end(),
-                     [&](const PlanNode* child) { return PointOnly(*child, gets); });
-}
+    : statement_(statement), options_(options), plan_(std::make_shared<Plan>()) {}
 
 std::shared_ptr<Plan> Planner::Run() {
-  plan_->user_params = static_cast<int>(statement_->param_types.size());
-  plan_->total_params = plan_->user_params;
+  plan_->total_params = plan_->user_params = static_cast<int>(statement_->param_types.size());
   plan_->param_types = statement_->param_types;
-  plan_->search_path = statement_->search_path;
   plan_->calls_volatile = statement_->calls_volatile;
+  SimplifyAll(*this);
+  binder::CollectColumns(statement_, &used_);
   const binder::BoundModify* modify = statement_->modify.get();
   if (modify != nullptr) {
     plan_->root = PlanModify(*this, *modify);
@@ -85,26 +89,68 @@ std::shared_ptr<Plan> Planner::Run() {
   } else {
     plan_->root = PlanQuery(*statement_->select, true).node;
   }
-  const auto* outputs = modify != nullptr ? &modify->returning : &statement_->select->outputs;
+  FinishModifyingCtes(*this);
+  const auto& outputs = modify != nullptr ? modify->returning : statement_->select->outputs;
   plan_->columns = plan_->root->columns;
   plan_->visible = plan_->columns.size();
-  for (size_t i = 0; i < plan_->visible && i < outputs->size(); ++i) {
-    plan_->columns[i].origin = {(*outputs)[i].table_oid, (*outputs)[i].attnum};
+  for (size_t i = 0; i < plan_->visible && i < outputs.size(); ++i) {
+    plan_->columns[i].origin = {outputs[i].table_oid, outputs[i].attnum};
   }
-  plan_->privileges = statement_->privileges;
-  plan_->dependencies = statement_->tables;
-  plan_->changed = statement_->changed;
-  plan_->inbound = statement_->inbound.size();
-  for (const binder::NamedObject& named : statement_->names) {
-    plan_->names.push_back({named.type, named.text, named.oid});
-  }
-  int gets = 0;
-  plan_->point_access_only = PointOnly(*plan_->root, &gets);
-  for (const Subplan& subplan : plan_->subplans) {
-    plan_->point_access_only =
-        plan_->point_access_only && subplan.bindings.empty() && PointOnly(*subplan.plan, &gets);
-  }
+  plan_->point_access_only = ReadsPointsOnly(*plan_);
+  CopyDependencies(statement_, plan_.get());
   return plan_;
+}
+
+std::vector<const PlanNode*> Children(const PlanNode& node) {
+  switch (node.kind) {
+    case NodeKind::kFilter:
+    case NodeKind::kProject:
+    case NodeKind::kProjectSet:
+    case NodeKind::kAggregate:
+    case NodeKind::kWindowAgg:
+    case NodeKind::kDistinct:
+    case NodeKind::kSort:
+    case NodeKind::kLimit:
+    case NodeKind::kMaterialize:
+    case NodeKind::kHashIndex:
+    case NodeKind::kLockRows:
+    case NodeKind::kFinishWith:
+    case NodeKind::kInsert:
+    case NodeKind::kUpdate:
+    case NodeKind::kDelete:
+    case NodeKind::kMerge:
+      return {static_cast<const UnaryNode&>(node).child.get()};
+    case NodeKind::kNestedLoop: {
+      const auto& join = static_cast<const NestedLoop&>(node);
+      return {join.left.get(), join.right.get()};
+    }
+    case NodeKind::kHashJoin: {
+      const auto& join = static_cast<const HashJoin&>(node);
+      return {join.left.get(), join.right.get()};
+    }
+    case NodeKind::kLookupJoin:
+      return {static_cast<const LookupJoin&>(node).left.get()};
+    case NodeKind::kSetOp: {
+      const auto& op = static_cast<const SetOp&>(node);
+      return {op.left.get(), op.right.get()};
+    }
+    case NodeKind::kRecursiveUnion: {
+      const auto& op = static_cast<const RecursiveUnion&>(node);
+      return {op.left.get(), op.right.get()};
+    }
+    case NodeKind::kResult:
+    case NodeKind::kValues:
+    case NodeKind::kTableScan:
+    case NodeKind::kIndexScan:
+    case NodeKind::kPointGet:
+    case NodeKind::kVirtualScan:
+    case NodeKind::kFunctionScan:
+    case NodeKind::kSequenceScan:
+    case NodeKind::kCteScan:
+    case NodeKind::kWorkTableScan:
+      break;
+  }
+  return {};
 }
 
 sql::SqlResult<PlanRef> MakePlan(std::unique_ptr<binder::Statement> statement,

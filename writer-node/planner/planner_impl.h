@@ -1,9 +1,9 @@
 // The planner's inside. Private to this module.
 //
-// How it goes. A query's FROM is taken apart into leaves (tables, sub-selects, functions, and outer
-// joins as one leaf each) and conditions. Conditions on one leaf go to it, where an access path is
-// chosen; the leaves are then joined greedily, the cheapest step first. Above come aggregation,
-// projection, distinct, sort, limit.
+// A query is simplified first (simplify.cc). Its FROM is then taken apart into leaves and conditions
+// (join_graph.h). Conditions on one leaf go to it, where an access path is chosen, and the leaves
+// are joined in the order of least estimated cost. Above come aggregation, windows, projection,
+// distinct, sort and limit.
 //
 // Columns have numbers (binder/bound.h) until an expression is lowered onto the layout of the row
 // it is evaluated over. A number that the layout lacks belongs to an outer query or to the left
@@ -33,6 +33,8 @@ struct PlanFailure {
 struct Context {
   std::map<int, int> param_of;  // column number -> internal parameter
   std::vector<std::pair<int, sql::Type>> order;
+  std::vector<int> uses;  // the parameter of each read, in the order of planning
+  bool repeated = false;  // it runs again for each outer row
 };
 
 struct OrderedColumn {
@@ -115,60 +117,21 @@ class Planner {
   double RowCount(const catalog::TableDescriptor& table);
 
   // joins.cc
-  struct Leaf {
-    const binder::From* from = nullptr;
-    std::set<int> ids;
-    std::set<int> needs;  // numbers of other leaves that it reads (LATERAL)
-    std::vector<Conjunct*> own;
-    bool joined = false;
-  };
+  // Joins the items as a product under all of the conditions.
   Rel PlanFrom(const std::vector<const binder::From*>& items, std::vector<Conjunct>* conjuncts,
                const SortRequest* sort);
-  void Flatten(const binder::From& from, std::vector<Leaf>* leaves,
-               std::vector<Conjunct>* conjuncts);
-  Rel PlanLeaf(Leaf* leaf, std::vector<Conjunct>* conjuncts, const SortRequest* sort);
-  Rel PlanOuterJoin(const binder::From& from, std::vector<Conjunct>* conjuncts);
-  Rel JoinLeaf(Rel left, Leaf* leaf, std::vector<Conjunct>* conjuncts);
-  Rel Join(Rel left, const binder::From& right, JoinKind kind, std::vector<Conjunct*> on,
-           std::vector<Conjunct*> right_only);
-  std::optional<Rel> TryLookup(Rel* left, const binder::From& right, JoinKind kind,
-                               const std::vector<Conjunct*>& on,
-                               const std::vector<Conjunct*>& right_only);
-  Rel HashOrLoop(Rel left, Rel right, JoinKind kind, const std::vector<Conjunct*>& on);
-  Rel LateralLoop(Rel left, const binder::From& right, JoinKind kind,
-                  const std::vector<Conjunct*>& on, const std::vector<Conjunct*>& right_only);
-  Rel PlanItem(const binder::From& from, std::vector<Conjunct*> own, const SortRequest* sort);
   Rel AddFilter(Rel rel, const std::vector<Conjunct*>& conjuncts);
   void AddConjuncts(const sql::Expr& expr, std::vector<Conjunct>* out);
   ExprPtr AndOf(const std::vector<Conjunct*>& conjuncts, const std::vector<int>& ids);
 
   // query.cc
   Rel PlanQuery(const binder::Query& query, bool trim);
-  Rel PlanSelect(const binder::Query& query, bool* sorted);
-  Rel PlanAggregate(const binder::Query& query, Rel input);
-  bool FirstRowDecides(const binder::Query& query, SortRequest* sort);
-  Rel PlanValues(const binder::Query& query);
-  Rel PlanSetOp(const binder::Query& query);
-  Rel Finish(const binder::Query& query, Rel rel, bool sorted, bool trim);
-  std::set<size_t> PostponedOutputs(const binder::Query& query, bool sorted);
-  Rel ProjectOutputs(const binder::Query& query, const std::set<size_t>& postponed, Rel input,
-                     std::vector<LockTarget>* locks);
-  Rel ProjectPostponed(const binder::Query& query, const std::set<size_t>& postponed, Rel rel);
-  std::optional<SortRequest> SortOf(const binder::Query& query);
   bool Satisfies(const Rel& rel, const SortRequest& sort);
 
-  // dml.cc
-  void PlanInsert(const binder::BoundInsert& insert);
-  void PlanUpdate(const binder::BoundUpdate& update);
-  void PlanDelete(const binder::BoundDelete& remove);
-  Rel PlanTarget(const std::vector<binder::FromPtr>& from, const ExprPtr& where);
-  void FillDml(const catalog::TablePtr& table, const std::set<ColumnId>* changed, DmlNode* node);
-  void SetReturning(const std::vector<binder::OutputColumn>& list, const std::vector<int>& ids,
-                    DmlNode* node);
-  std::vector<CheckConstraint> LowerChecks(const std::vector<binder::BoundCheck>& checks,
-                                           const std::vector<binder::BoundColumn>& row);
-
-  bool PointOnly(const PlanNode& node, int* gets) const;
+  struct CteSlot {
+    size_t position = 0;  // in Plan::ctes
+    Context context;
+  };
 
   binder::Statement* statement_;
   const PlannerOptions& options_;
@@ -176,6 +139,10 @@ class Planner {
   std::vector<Context*> contexts_;
   std::set<int> used_;  // numbers read anywhere
   int depth_ = 0;
+  int estimate_depth_ = 0;
+  std::map<const binder::Query*, std::pair<double, double>> estimates_;  // rows and cost
+  std::map<const binder::CommonTable*, CteSlot> ctes_;
+  std::vector<ExprPtr> made_exprs_;  // conditions that the statement does not hold
   std::set<int> whole_rows_;  // first column numbers of tables whose whole row is wanted
 };
 

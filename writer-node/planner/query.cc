@@ -1,22 +1,13 @@
-// SELECT, VALUES and set operations.
+// Plans SELECT, VALUES and set operations.
 #include <algorithm>
+#include <utility>
 
-#include "writer-node/planner/planner_impl.h"
+#include "writer-node/planner/select.h"
 
 namespace borealis::planner {
 namespace {
 
-constexpr int kMaxQueryDepth = 200;
-
-PlanPtr WithChild(std::unique_ptr<UnaryNode> node, PlanPtr child) {
-  if (node->kind != NodeKind::kProject) node->columns = child->columns;
-  node->rows = std::max(node->rows, 1.0);
-  node->cost = std::max(node->cost, child->cost);
-  node->child = std::move(child);
-  return node;
-}
-
-// The item of FROM, at whatever depth of joins, whose rows are to be locked.
+// Returns the item of FROM, at whatever depth of joins, whose rows are to be locked.
 const binder::From* LockedItem(const binder::Query& query, const binder::LockSpec& lock) {
   std::vector<const binder::From*> queue;
   for (const auto& item : query.from) queue.push_back(item.get());
@@ -30,6 +21,277 @@ const binder::From* LockedItem(const binder::Query& query, const binder::LockSpe
   }
   throw PlanFailure{sql::InternalError("a locked table is missing")};
 }
+
+// Returns ORDER BY as columns of FROM, if it is nothing else and no later step changes the order.
+std::optional<SortRequest> SortRequestOf(const binder::Query& query) {
+  if (query.order_by.empty() || query.aggregated || query.distinct || !query.windows.empty()) {
+    return std::nullopt;
+  }
+  SortRequest out;
+  for (const binder::SortSpec& spec : query.order_by) {
+    const sql::Expr& e = *query.outputs[static_cast<size_t>(spec.output)].expr;
+    if (e.kind != sql::ExprKind::kColumn) return std::nullopt;
+    out.columns.push_back({static_cast<int>(e.slot), spec.descending, spec.nulls_first, false});
+  }
+  out.limited = query.limit != nullptr;
+  return out;
+}
+
+// SELECT min(a) or max(a) alone needs only the first row in a's order, without NULLs.
+std::optional<SortRequest> FirstRowRequest(const binder::Query& query) {
+  if (query.aggregates.size() != 1 || !query.group_by.empty() || query.from.size() != 1 ||
+      query.from[0]->kind != binder::FromKind::kTable) {
+    return std::nullopt;
+  }
+  const binder::AggregateSpec& a = query.aggregates[0];
+  if (a.aggregate->sort_operator.empty() || a.filter != nullptr || a.args.size() != 1 ||
+      a.args[0]->kind != sql::ExprKind::kColumn) {
+    return std::nullopt;
+  }
+  const bool max = a.aggregate->sort_operator == ">";
+  return SortRequest{{{static_cast<int>(a.args[0]->slot), max, max, false}}, true};
+}
+
+// Plans everything before the select list. *sorted says whether the rows are in ORDER BY's order.
+Rel PlanSelect(Planner& planner, const binder::Query& query, bool* sorted) {
+  std::vector<Conjunct> conjuncts;
+  if (query.where != nullptr) planner.AddConjuncts(*query.where, &conjuncts);
+  std::vector<const binder::From*> items;
+  for (const binder::FromPtr& from : query.from) items.push_back(from.get());
+  // LockRows needs the primary key, which nothing else may name.
+  for (const auto& lock : query.locks) planner.whole_rows_.insert(lock.relation_first_column);
+  const std::optional<SortRequest> first = FirstRowRequest(query);
+  const std::optional<SortRequest> sort = first ? first : SortRequestOf(query);
+  ExprPtr not_null;
+  if (first) {
+    not_null = sql::MakeUnary(sql::ExprKind::kIsNull, sql::Clone(*query.aggregates[0].args[0]),
+                              {sql::oid::kBool, -1});
+    not_null->negated = true;
+    planner.AddConjuncts(*not_null, &conjuncts);
+  }
+  Rel rel = planner.PlanFrom(items, &conjuncts, sort ? &*sort : nullptr);
+  *sorted = sort && planner.Satisfies(rel, *sort);
+  if (first && std::exchange(*sorted, false)) {
+    auto limit = std::make_unique<Limit>();
+    limit->limit = sql::MakeConst({sql::oid::kInt8, -1}, sql::Datum::Int(1));
+    Stack(std::move(limit), &rel);
+    rel.node->rows = 1;
+  }
+  rel = PlanSetCalls(planner, query, binder::SetStage::kBeforeGroups, std::move(rel));
+  if (query.aggregated) rel = PlanAggregate(planner, query, std::move(rel));
+  rel = PlanSetCalls(planner, query, binder::SetStage::kBeforeWindows, std::move(rel));
+  rel = PlanWindows(planner, query, std::move(rel));
+  return PlanSetCalls(planner, query, binder::SetStage::kBeforeSort, std::move(rel));
+}
+
+Rel OutputsOf(const binder::Query& query, PlanPtr node) {
+  for (const auto& output : query.outputs) node->columns.push_back({output.name, output.type});
+  Rel out;
+  out.ids.assign(node->columns.size(), -1);
+  out.node = std::move(node);
+  return out;
+}
+
+Rel PlanValues(Planner& planner, const binder::Query& query) {
+  auto node = std::make_unique<Values>();
+  for (const auto& row : query.values) node->rows_exprs.push_back(planner.LowerAll(row, {}));
+  node->cost = node->rows = static_cast<double>(query.values.size());
+  return OutputsOf(query, std::move(node));
+}
+
+Rel PlanSetOp(Planner& planner, const binder::Query& query) {
+  auto node = std::make_unique<SetOp>();
+  node->op = query.op;
+  node->all = query.all;
+  node->left = planner.PlanQuery(*query.left, true).node;
+  node->right = planner.PlanQuery(*query.right, true).node;
+  node->rows = node->left->rows + (query.op == parser::SetOp::kUnion ? node->right->rows : 0);
+  node->cost = node->left->cost + node->right->cost + (query.all ? 0 : node->rows);
+  return OutputsOf(query, std::move(node));
+}
+
+// Adds the select list, DISTINCT, ORDER BY, row locks and LIMIT.
+class QueryFinisher {
+ public:
+  QueryFinisher(Planner& planner, const binder::Query& query, Rel input, bool sorted)
+      : planner_(planner), query_(query), rel_(std::move(input)), sorted_(sorted) {}
+
+  Rel Finish(bool trim) {
+    if (query_.op == parser::SetOp::kNone && query_.values.empty()) {
+      ChoosePostponed();
+      ProjectOutputs();
+    }
+    if (query_.distinct && query_.distinct_on.empty()) AddDistinct({});
+    AddOrder();
+    if (!query_.distinct_on.empty()) AddDistinct(query_.distinct_on);
+    if (!postponed_.empty() || late_sets_) ProjectPostponed();
+    if (!locks_.empty()) {
+      auto lock = std::make_unique<LockRows>();
+      lock->targets = std::move(locks_);
+      Stack(std::move(lock), &rel_);
+      planner_.plan_->read_only = false;
+    }
+    if (query_.limit != nullptr || query_.offset != nullptr) AddLimit();
+    if (trim && rel_.node->columns.size() > query_.visible) ProjectFirst(query_.visible, {});
+    Rel out;
+    out.ids.assign(rel_.node->columns.size(), -1);
+    out.node = std::move(rel_.node);
+    return out;
+  }
+
+ private:
+  // Some outputs are computed above the sort, where PostgreSQL does: nextval() then counts in the
+  // order of the rows, and for what LIMIT leaves out neither it nor a sub-select runs.
+  void ChoosePostponed() {
+    std::set<int> late_ids;
+    for (const binder::SetColumn& column : query_.set_columns) {
+      if (column.stage != binder::SetStage::kAfterSort) continue;
+      late_ids.insert(column.id);
+      for (const ExprPtr& arg : column.call.args) Collect(*arg, &read_later_);
+    }
+    late_sets_ = !late_ids.empty();
+    const bool all_are_keys = query_.distinct && query_.distinct_on.empty();
+    if (query_.order_by.empty() || all_are_keys || (sorted_ && !late_sets_)) return;
+    for (size_t i = 0; i < query_.outputs.size(); ++i) {
+      const sql::Expr& e = *query_.outputs[i].expr;
+      std::set<int> ids;
+      if (late_sets_) Collect(e, &ids);
+      if (sql::IsVolatile(e) || (query_.limit != nullptr && sql::HasSubplans(e)) ||
+          std::ranges::any_of(ids, [&](int id) { return late_ids.count(id) > 0; })) {
+        postponed_.insert(i);
+      }
+    }
+    for (const auto& spec : query_.order_by) postponed_.erase(static_cast<size_t>(spec.output));
+    for (int output : query_.distinct_on) postponed_.erase(static_cast<size_t>(output));
+    for (size_t i : postponed_) Collect(*query_.outputs[i].expr, &read_later_);
+  }
+
+  void Collect(const sql::Expr& expr, std::set<int>* ids) const {
+    binder::CollectColumns(*planner_.statement_, expr, ids);
+  }
+
+  void AddLockKeys(const binder::LockSpec& lock, Project* project) {
+    const binder::From* from = LockedItem(query_, lock);
+    LockTarget target{from->table, {}, lock.strength, lock.wait};
+    for (const auto& part : from->table->primary.columns) {
+      const auto& column =
+          from->columns[static_cast<size_t>(from->table->ColumnPosition(part.column))];
+      target.key_slots.push_back(static_cast<int>(project->exprs.size()));
+      project->exprs.push_back(planner_.Lower(
+          *sql::MakeColumn(static_cast<uint32_t>(column.id), column.type), rel_.ids));
+      project->columns.push_back({column.name, column.type});
+    }
+    locks_.push_back(std::move(target));
+  }
+
+  // Projects the outputs, then the primary keys of the locked tables, then what is read later (these
+  // alone have numbers). A postponed output is NULL for now.
+  void ProjectOutputs() {
+    auto project = std::make_unique<Project>();
+    std::vector<ExprPtr>& exprs = project->exprs;
+    for (size_t i = 0; i < query_.outputs.size(); ++i) {
+      const auto& output = query_.outputs[i];
+      exprs.push_back(postponed_.count(i) > 0 ? sql::MakeNull(output.type)
+                                              : planner_.Lower(*output.expr, rel_.ids));
+      project->columns.push_back({output.name, output.type});
+    }
+    for (const binder::LockSpec& lock : query_.locks) AddLockKeys(lock, project.get());
+    width_ = exprs.size();
+    std::vector<int> ids(width_, -1);
+    for (size_t i = 0; i < rel_.ids.size(); ++i) {
+      if (read_later_.count(rel_.ids[i]) == 0) continue;
+      const OutputColumn& column = rel_.node->columns[i];
+      exprs.push_back(sql::MakeColumn(static_cast<uint32_t>(i), column.type));
+      project->columns.push_back(column);
+      ids.push_back(rel_.ids[i]);
+    }
+    bool identity = exprs.size() == rel_.ids.size();
+    for (size_t i = 0; i < exprs.size() && identity; ++i) {
+      identity = exprs[i]->kind == sql::ExprKind::kColumn && exprs[i]->slot == i;
+    }
+    if (rel_.node->kind == NodeKind::kResult && rel_.ids.empty()) {
+      static_cast<Result&>(*rel_.node).exprs = std::move(exprs);
+      rel_.node->columns = std::move(project->columns);
+    } else if (identity) {
+      rel_.node->columns = std::move(project->columns);
+    } else {
+      Stack(std::move(project), &rel_);
+    }
+    rel_.ids = std::move(ids);
+  }
+
+  // Keeps the first `width` columns, and computes the outputs in `computed` among them.
+  void ProjectFirst(size_t width, const std::set<size_t>& computed) {
+    auto project = std::make_unique<Project>();
+    for (size_t i = 0; i < width; ++i) {
+      const OutputColumn& column = rel_.node->columns[i];
+      project->exprs.push_back(computed.count(i) > 0
+                                   ? planner_.Lower(*query_.outputs[i].expr, rel_.ids)
+                                   : sql::MakeColumn(static_cast<uint32_t>(i), column.type));
+      project->columns.push_back(column);
+    }
+    Stack(std::move(project), &rel_);
+  }
+
+  void ProjectPostponed() {
+    rel_ = PlanSetCalls(planner_, query_, binder::SetStage::kAfterSort, std::move(rel_));
+    ProjectFirst(width_, postponed_);
+  }
+
+  void AddDistinct(std::vector<int> slots) {
+    auto distinct = std::make_unique<Distinct>();
+    distinct->slots = std::move(slots);
+    Stack(std::move(distinct), &rel_);
+    rel_.node->rows = std::max(1.0, rel_.node->rows * 0.5);
+  }
+
+  std::vector<SortKey> OrderKeys() const {
+    std::vector<SortKey> keys;
+    keys.reserve(query_.order_by.size());
+    for (const auto& spec : query_.order_by) {
+      keys.push_back({spec.output, spec.descending, spec.nulls_first});
+    }
+    return keys;
+  }
+
+  void AddOrder() {
+    std::vector<SortKey> keys = OrderKeys();
+    for (int output : query_.distinct_on) {
+      if (std::ranges::count(keys, output, &SortKey::slot) == 0) keys.push_back({output});
+    }
+    if (keys.empty() || sorted_) return;
+    AddSort(std::move(keys), &rel_);
+    // Only then does the limit count the sort's own rows, and have the same value twice.
+    const auto is_stable = [&](const ExprPtr& e) {
+      return e == nullptr || !binder::CallsVolatile(*planner_.statement_, *e);
+    };
+    if (query_.limit != nullptr && query_.distinct_on.empty() && locks_.empty() && !late_sets_ &&
+        !query_.with_ties && is_stable(query_.limit) && is_stable(query_.offset)) {
+      auto& sort = static_cast<Sort&>(*rel_.node);
+      sort.limit = planner_.Lower(*query_.limit, {});
+      sort.offset = LowerIfAny(planner_, query_.offset, {});
+    }
+  }
+
+  void AddLimit() {
+    auto limit = std::make_unique<Limit>();
+    limit->limit = LowerIfAny(planner_, query_.limit, {});
+    limit->offset = LowerIfAny(planner_, query_.offset, {});
+    if (query_.with_ties) limit->ties = OrderKeys();
+    Stack(std::move(limit), &rel_);
+    if (query_.limit != nullptr) rel_.node->rows = LimitedRows(*query_.limit, rel_.node->rows);
+  }
+
+  Planner& planner_;
+  const binder::Query& query_;
+  Rel rel_;
+  const bool sorted_;
+  std::set<size_t> postponed_;  // outputs
+  bool late_sets_ = false;
+  std::set<int> read_later_;
+  std::vector<LockTarget> locks_;
+  size_t width_ = 0;  // of the outputs and the lock keys
+};
 
 }  // namespace
 
@@ -47,331 +309,15 @@ bool Planner::Satisfies(const Rel& rel, const SortRequest& sort) {
   return true;
 }
 
-// ORDER BY as columns of FROM, when it is nothing else.
-std::optional<SortRequest> Planner::SortOf(const binder::Query& query) {
-  if (query.order_by.empty() || query.aggregated || query.distinct ||
-      query.op != parser::SetOp::kNone || !query.values.empty()) {
-    return std::nullopt;
-  }
-  SortRequest out;
-  for (const binder::SortSpec& spec : query.order_by) {
-    const sql::Expr& e = *query.outputs[static_cast<size_t>(spec.output)].expr;
-    if (e.kind != sql::ExprKind::kColumn) return std::nullopt;
-    out.columns.push_back({static_cast<int>(e.slot), spec.descending, spec.nulls_first, false});
-  }
-  out.limited = query.limit != nullptr;
-  return out;
-}
-
 Rel Planner::PlanQuery(const binder::Query& query, bool trim) {
-  if (++depth_ > kMaxQueryDepth) {
-    throw PlanFailure{sql::SqlStatus("54001", "statement too complex: too many nested queries")};
-  }
+  const NestingGuard nesting(&depth_);
+  Simplify(statement_, const_cast<binder::Query*>(&query));
+  if (query.work_table >= 0) return PlanRecursiveUnion(*this, query);
   bool sorted = false;
-  Rel rel;
-  if (query.op != parser::SetOp::kNone) {
-    rel = PlanSetOp(query);
-  } else if (!query.values.empty()) {
-    rel = PlanValues(query);
-  } else {
-    rel = PlanSelect(query, &sorted);
-  }
-  rel = Finish(query, std::move(rel), sorted, trim);
-  --depth_;
-  return rel;
-}
-
-// SELECT min(a) or max(a) alone: the first row in a's order, without NULLs, is all it needs.
-bool Planner::FirstRowDecides(const binder::Query& query, SortRequest* sort) {
-  if (query.aggregates.size() != 1 || !query.group_by.empty() || query.from.size() != 1 ||
-      query.from[0]->kind != binder::FromKind::kTable) {
-    return false;
-  }
-  const binder::AggregateSpec& a = query.aggregates[0];
-  if (a.filter != nullptr || a.args.size() != 1 || a.args[0]->kind != sql::ExprKind::kColumn) {
-    return false;
-  }
-  const bool max = a.aggregate->kind == sql::AggregateKind::kMax;
-  if (!max && a.aggregate->kind != sql::AggregateKind::kMin) return false;
-  sort->columns.push_back({static_cast<int>(a.args[0]->slot), max, max, false});
-  sort->limited = true;
-  return true;
-}
-
-Rel Planner::PlanSelect(const binder::Query& query, bool* sorted) {
-  std::vector<Conjunct> conjuncts;
-  if (query.where != nullptr) AddConjuncts(*query.where, &conjuncts);
-  std::vector<const binder::From*> items;
-  for (const binder::FromPtr& from : query.from) items.push_back(from.get());
-  // Also of a table within a join: LockRows needs its primary key, which nothing else may name.
-  for (const binder::LockSpec& lock : query.locks) whole_rows_.insert(lock.relation_first_column);
-  std::optional<SortRequest> sort = SortOf(query);
-  ExprPtr not_null;
-  SortRequest first;
-  if (FirstRowDecides(query, &first)) {
-    not_null = std::make_unique<sql::Expr>(sql::ExprKind::kIsNull);
-    not_null->type = {sql::oid::kBool, -1};
-    not_null->negated = true;
-    not_null->args.push_back(sql::Clone(*query.aggregates[0].args[0]));
-    std::vector<Conjunct> with_not_null = conjuncts;
-    AddConjuncts(*not_null, &with_not_null);
-    Rel rel = PlanFrom(items, &with_not_null, &first);
-    if (Satisfies(rel, first)) {
-      auto limit = std::make_unique<Limit>();
-      limit->limit = sql::MakeConst({sql::oid::kInt8, -1}, sql::Datum::Int(1));
-      rel.node = WithChild(std::move(limit), std::move(rel.node));
-      return PlanAggregate(query, std::move(rel));
-    }
-    return PlanAggregate(query, std::move(rel));
-  }
-  Rel rel = PlanFrom(items, &conjuncts, sort ? &*sort : nullptr);
-  if (sort && Satisfies(rel, *sort)) *sorted = true;
-  if (query.aggregated) return PlanAggregate(query, std::move(rel));
-  return rel;
-}
-
-Rel Planner::PlanAggregate(const binder::Query& query, Rel input) {
-  auto node = std::make_unique<Aggregate>();
-  Rel out;
-  for (const binder::GroupKey& key : query.group_by) {
-    node->keys.push_back(Lower(*key.expr, input.ids));
-    node->columns.push_back({"", key.expr->type});
-    out.ids.push_back(key.id);
-  }
-  for (const binder::AggregateSpec& spec : query.aggregates) {
-    AggregateCall call;
-    call.aggregate = spec.aggregate;
-    call.arg_types = spec.arg_types;
-    call.args = LowerAll(spec.args, input.ids);
-    call.distinct = spec.distinct;
-    if (spec.filter != nullptr) call.filter = Lower(*spec.filter, input.ids);
-    for (const auto& [expr, sort] : spec.order_by) {
-      call.order_by.push_back(Lower(*expr, input.ids));
-      call.order_keys.push_back({sort.output, sort.descending, sort.nulls_first});
-    }
-    // Nothing promises it, but PostgreSQL's DISTINCT sorts, and applications rely on that.
-    const bool shows_order = spec.aggregate->kind == sql::AggregateKind::kStringAgg ||
-                             spec.aggregate->kind == sql::AggregateKind::kArrayAgg;
-    if (call.distinct && call.order_by.empty() && shows_order) {
-      for (int i = 0; i < static_cast<int>(call.args.size()); ++i) {
-        call.order_keys.push_back({i, false, false});
-      }
-    }
-    call.type = spec.type;
-    node->columns.push_back({std::string(spec.aggregate->name), spec.type});
-    node->calls.push_back(std::move(call));
-    out.ids.push_back(spec.id);
-  }
-  node->plain = query.group_by.empty();
-  node->rows = node->plain ? 1 : std::max(1.0, input.node->rows * 0.1);
-  node->cost = input.node->cost + input.node->rows;
-  node->child = std::move(input.node);
-  out.node = std::move(node);
-  if (query.having != nullptr) {
-    std::vector<Conjunct> having;
-    AddConjuncts(*query.having, &having);
-    std::vector<Conjunct*> all;
-    for (Conjunct& c : having) all.push_back(&c);
-    out = AddFilter(std::move(out), all);
-  }
-  return out;
-}
-
-Rel Planner::PlanValues(const binder::Query& query) {
-  auto node = std::make_unique<Values>();
-  for (const auto& row : query.values) node->rows_exprs.push_back(LowerAll(row, {}));
-  for (const auto& output : query.outputs) node->columns.push_back({output.name, output.type});
-  node->rows = static_cast<double>(query.values.size());
-  node->cost = node->rows;
-  Rel out;
-  out.ids.assign(node->columns.size(), -1);
-  out.node = std::move(node);
-  return out;
-}
-
-Rel Planner::PlanSetOp(const binder::Query& query) {
-  auto node = std::make_unique<SetOp>();
-  node->op = query.op;
-  node->all = query.all;
-  node->left = PlanQuery(*query.left, true).node;
-  node->right = PlanQuery(*query.right, true).node;
-  for (const auto& output : query.outputs) node->columns.push_back({output.name, output.type});
-  node->rows =
-      std::max(1.0, query.op == parser::SetOp::kUnion ? node->left->rows + node->right->rows
-                                                      : node->left->rows);
-  node->cost = node->left->cost + node->right->cost + (query.all ? 0 : node->rows);
-  Rel out;
-  out.ids.assign(node->columns.size(), -1);
-  out.node = std::move(node);
-  return out;
-}
-
-// The outputs that are computed above the sort, where PostgreSQL does: nextval() then counts in the
-// order of the rows, and for what LIMIT leaves out neither it nor a sub-select runs.
-std::set<size_t> Planner::PostponedOutputs(const binder::Query& query, bool sorted) {
-  std::set<size_t> out;
-  const bool all_are_keys = query.distinct && query.distinct_on.empty();
-  const bool nothing_between = sorted && query.distinct_on.empty();
-  if (query.order_by.empty() || all_are_keys || nothing_between) return out;
-  for (size_t i = 0; i < query.outputs.size(); ++i) {
-    const sql::Expr& e = *query.outputs[i].expr;
-    if (sql::IsVolatile(e) || (query.limit != nullptr && sql::HasSubplans(e))) out.insert(i);
-  }
-  for (const auto& spec : query.order_by) out.erase(static_cast<size_t>(spec.output));
-  for (int output : query.distinct_on) out.erase(static_cast<size_t>(output));
-  return out;
-}
-
-// The outputs, then for row locks the primary keys of the locked tables, then what the postponed
-// outputs read (these alone have numbers). A postponed output is NULL for now.
-Rel Planner::ProjectOutputs(const binder::Query& query, const std::set<size_t>& postponed,
-                            Rel input, std::vector<LockTarget>* locks) {
-  std::vector<ExprPtr> exprs;
-  std::vector<OutputColumn> columns;
-  std::set<int> read_later;
-  for (size_t i = 0; i < query.outputs.size(); ++i) {
-    const auto& output = query.outputs[i];
-    const bool later = postponed.count(i) > 0;
-    if (later) binder::CollectColumns(*statement_, *output.expr, &read_later);
-    exprs.push_back(later ? sql::MakeNull(output.type) : Lower(*output.expr, input.ids));
-    columns.push_back({output.name, output.type});
-  }
-  for (const binder::LockSpec& lock : query.locks) {
-    const binder::From* from = LockedItem(query, lock);
-    LockTarget target{from->table, {}, lock.strength, lock.wait};
-    for (const auto& part : from->table->primary.columns) {
-      const auto& column =
-          from->columns[static_cast<size_t>(from->table->ColumnPosition(part.column))];
-      target.key_slots.push_back(static_cast<int>(exprs.size()));
-      exprs.push_back(
-          Lower(*sql::MakeColumn(static_cast<uint32_t>(column.id), column.type), input.ids));
-      columns.push_back({column.name, column.type});
-    }
-    locks->push_back(std::move(target));
-  }
-  Rel out;
-  out.ids.assign(exprs.size(), -1);
-  for (size_t i = 0; i < input.ids.size(); ++i) {
-    if (read_later.count(input.ids[i]) == 0) continue;
-    const OutputColumn& column = input.node->columns[i];
-    exprs.push_back(sql::MakeColumn(static_cast<uint32_t>(i), column.type));
-    columns.push_back(column);
-    out.ids.push_back(input.ids[i]);
-  }
-  const bool one_row =
-      input.node->kind == NodeKind::kResult && static_cast<Result&>(*input.node).exprs.empty();
-  if (one_row) {
-    auto result = std::make_unique<Result>();
-    result->exprs = std::move(exprs);
-    result->columns = std::move(columns);
-    out.node = std::move(result);
-    return out;
-  }
-  bool identity = exprs.size() == input.ids.size();
-  for (size_t i = 0; i < exprs.size() && identity; ++i) {
-    identity = exprs[i]->kind == sql::ExprKind::kColumn && exprs[i]->slot == i;
-  }
-  if (identity) {
-    input.node->columns = std::move(columns);
-    out.node = std::move(input.node);
-    return out;
-  }
-  auto project = std::make_unique<Project>();
-  project->exprs = std::move(exprs);
-  project->columns = std::move(columns);
-  project->rows = input.node->rows;
-  out.node = WithChild(std::move(project), std::move(input.node));
-  return out;
-}
-
-// The row as ProjectOutputs would have made it if nothing were postponed.
-Rel Planner::ProjectPostponed(const binder::Query& query, const std::set<size_t>& postponed,
-                              Rel rel) {
-  auto project = std::make_unique<Project>();
-  for (size_t i = 0; i < rel.ids.size() && rel.ids[i] < 0; ++i) {
-    const OutputColumn& column = rel.node->columns[i];
-    project->exprs.push_back(postponed.count(i) > 0
-                                 ? Lower(*query.outputs[i].expr, rel.ids)
-                                 : sql::MakeColumn(static_cast<uint32_t>(i), column.type));
-    project->columns.push_back(column);
-  }
-  project->rows = rel.node->rows;
-  rel.node = WithChild(std::move(project), std::move(rel.node));
-  return rel;
-}
-
-// DISTINCT, ORDER BY, LIMIT above the rows of the query; `trim` leaves only the visible columns.
-Rel Planner::Finish(const binder::Query& query, Rel rel, bool sorted, bool trim) {
-  const bool plain = query.op == parser::SetOp::kNone && query.values.empty();
-  std::vector<LockTarget> locks;
-  std::set<size_t> postponed;
-  if (plain) {
-    postponed = PostponedOutputs(query, sorted);
-    rel = ProjectOutputs(query, postponed, std::move(rel), &locks);
-  }
-  if (query.distinct && query.distinct_on.empty()) {
-    auto distinct = std::make_unique<Distinct>();
-    for (size_t i = 0; i < query.visible; ++i) distinct->slots.push_back(static_cast<int>(i));
-    distinct->rows = rel.node->rows * 0.5;
-    rel.node = WithChild(std::move(distinct), std::move(rel.node));
-  }
-  std::vector<SortKey> keys;
-  for (const auto& spec : query.order_by) {
-    keys.push_back({spec.output, spec.descending, spec.nulls_first});
-  }
-  if (!query.distinct_on.empty() && keys.empty()) {
-    for (int output : query.distinct_on) keys.push_back({output, false, false});
-  }
-  if (!keys.empty() && !sorted) {
-    auto sort = std::make_unique<Sort>();
-    sort->keys = std::move(keys);
-    if (query.limit != nullptr && query.distinct_on.empty() && locks.empty()) {
-      sort->limit = Lower(*query.limit, {});
-      if (query.offset != nullptr) sort->offset = Lower(*query.offset, {});
-    }
-    sort->rows = rel.node->rows;
-    sort->cost = rel.node->cost + rel.node->rows * 2;
-    rel.node = WithChild(std::move(sort), std::move(rel.node));
-  }
-  if (!query.distinct_on.empty()) {
-    auto distinct = std::make_unique<Distinct>();
-    distinct->slots = query.distinct_on;
-    distinct->rows = rel.node->rows * 0.5;
-    rel.node = WithChild(std::move(distinct), std::move(rel.node));
-  }
-  if (!postponed.empty()) rel = ProjectPostponed(query, postponed, std::move(rel));
-  if (!locks.empty()) {
-    auto lock = std::make_unique<LockRows>();
-    lock->targets = std::move(locks);
-    lock->rows = rel.node->rows;
-    rel.node = WithChild(std::move(lock), std::move(rel.node));
-    plan_->read_only = false;
-  }
-  if (query.limit != nullptr || query.offset != nullptr) {
-    auto limit = std::make_unique<Limit>();
-    if (query.limit != nullptr) limit->limit = Lower(*query.limit, {});
-    if (query.offset != nullptr) limit->offset = Lower(*query.offset, {});
-    limit->rows = rel.node->rows;
-    if (limit->limit != nullptr && limit->limit->kind == sql::ExprKind::kConst &&
-        !limit->limit->value.is_null() && limit->limit->value.int_value() >= 0) {
-      limit->rows = std::min(limit->rows, static_cast<double>(limit->limit->value.int_value()));
-    }
-    rel.node = WithChild(std::move(limit), std::move(rel.node));
-  }
-  if (trim && rel.node->columns.size() > query.visible) {
-    auto project = std::make_unique<Project>();
-    for (size_t i = 0; i < query.visible; ++i) {
-      project->exprs.push_back(
-          sql::MakeColumn(static_cast<uint32_t>(i), rel.node->columns[i].type));
-      project->columns.push_back(rel.node->columns[i]);
-    }
-    project->rows = rel.node->rows;
-    project->cost = rel.node->cost;
-    project->child = std::move(rel.node);
-    rel.node = std::move(project);
-  }
-  rel.ids.assign(rel.node->columns.size(), -1);
-  return rel;
+  Rel rel = query.op != parser::SetOp::kNone ? PlanSetOp(*this, query)
+            : !query.values.empty()          ? PlanValues(*this, query)
+                                             : PlanSelect(*this, query, &sorted);
+  return QueryFinisher(*this, query, std::move(rel), sorted).Finish(trim);
 }
 
 }  // namespace borealis::planner

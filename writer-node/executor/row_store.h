@@ -1,0 +1,75 @@
+// A list of rows that moves to a temporary file when it outgrows its memory.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/sql/datum.h"
+#include "common/sql/error.h"
+
+namespace borealis::env {
+class File;
+}
+
+namespace borealis::executor {
+
+inline constexpr size_t kSpillPageBytes = 64u << 10;  // of rows in memory
+
+// Rows are appended and then read in any order, also in turns. The first `memory_bytes` of them
+// stay in memory. The others are written in pages to a file that has no name, so that nothing is
+// left of it after a crash. Not thread-safe. File errors are 58030, or 53000 for a full disk.
+class RowStore {
+ public:
+  // With an empty `directory` all rows stay in memory.
+  RowStore(size_t memory_bytes, std::string directory);
+  ~RowStore();
+  RowStore(const RowStore&) = delete;
+  RowStore& operator=(const RowStore&) = delete;
+
+  sql::SqlStatus Append(sql::Row row);
+  void Clear();
+  size_t size() const { return kept_.size() + written_rows_ + last_page_.size(); }
+  size_t memory_bytes() const { return kept_bytes_ + last_page_bytes_; }
+  uint64_t file_bytes() const { return pages_.empty() ? 0 : pages_.back().end; }
+
+  // Holds one page of the file. Use one reader for each position that moves on its own.
+  class Reader {
+   public:
+    explicit Reader(const RowStore* store) : store_(store) {}
+    // Requires index < size(). The row is valid until the next call, or a change of the store.
+    sql::SqlResult<const sql::Row*> At(size_t index);
+
+   private:
+    const RowStore* store_;
+    uint64_t generation_ = 0;
+    size_t first_ = 0;  // among the written rows
+    std::vector<sql::Row> rows_;
+  };
+
+ private:
+  struct Page {
+    size_t rows_end = 0;  // rows written up to and including this page
+    uint64_t end = 0;     // offset
+  };
+
+  sql::SqlStatus OpenFile();
+  sql::SqlStatus WriteLastPage();
+  sql::SqlStatus ReadPage(size_t page, std::vector<sql::Row>* rows) const;
+
+  const size_t memory_max_;
+  const std::string directory_;
+  std::vector<sql::Row> kept_;
+  size_t kept_bytes_ = 0;
+  std::unique_ptr<env::File> file_;
+  std::vector<Page> pages_;
+  size_t written_rows_ = 0;
+  std::vector<sql::Row> last_page_;  // not yet written
+  size_t last_page_bytes_ = 0;
+  uint64_t generation_ = 0;  // Clear() raises it
+};
+
+size_t MemoryOf(const sql::Row& row);
+
+}  // namespace borealis::executor

@@ -1,0 +1,94 @@
+// Rows that an operator keeps, counted against the statement's memory. Internal to the executor.
+#pragma once
+
+#include <utility>
+#include <vector>
+
+#include "writer-node/executor/row_store.h"
+#include "writer-node/executor/state.h"
+
+namespace borealis::executor {
+
+// An operator's share of the statement's memory.
+class MemoryAccount {
+ public:
+  explicit MemoryAccount(ExecState* state) : state_(state) {}
+  SqlStatus Charge(size_t bytes) {
+    bytes_ += bytes;
+    return state_->Charge(bytes);
+  }
+  void ReleaseAll() { state_->Release(std::exchange(bytes_, 0)); }
+  size_t bytes() const { return bytes_; }
+
+ private:
+  ExecState* state_;
+  size_t bytes_ = 0;
+};
+
+// A RowStore that spills beyond work_mem.
+class Spool {
+ public:
+  explicit Spool(ExecState* state) : Spool(state, state->work_memory()) {}
+  Spool(ExecState* state, size_t memory_bytes)
+      : store_(memory_bytes, state->context.temp_directory), memory_(state) {}
+
+  SqlStatus Append(Row row) {
+    SQL_RETURN_IF_ERROR(store_.Append(std::move(row)));
+    const size_t bytes = store_.memory_bytes();
+    return bytes > memory_.bytes() ? memory_.Charge(bytes - memory_.bytes()) : SqlStatus();
+  }
+  void Clear() {
+    store_.Clear();
+    memory_.ReleaseAll();
+  }
+  size_t size() const { return store_.size(); }
+  RowStore::Reader NewReader() const { return RowStore::Reader(&store_); }
+
+ private:
+  RowStore store_;
+  MemoryAccount memory_;
+};
+
+// The rows of a plan, computed only as far as they are asked for, and then kept.
+class LazyRows {
+ public:
+  LazyRows(ExecState* state, const planner::PlanNode& plan)
+      : state_(state), source_(Build(state, plan)), rows_(state) {}
+
+  // Forgets the rows: the plan runs again.
+  void Reset();
+  // Returns whether there is a row at `index`. Requires that the one before was asked for.
+  SqlResult<bool> Has(size_t index);
+  // As Has(), and copies the row.
+  SqlResult<bool> Get(size_t index, RowStore::Reader* reader, Row* row);
+  const Spool& rows() const { return rows_; }
+
+ private:
+  ExecState* const state_;
+  OperatorPtr source_;
+  Spool rows_;
+  bool opened_ = false;
+  bool ended_ = false;
+};
+
+// Notices when some values are not what they were.
+class ChangeDetector {
+ public:
+  // Returns true the first time, too.
+  bool Changed(Row values);
+  // The same for internal parameters.
+  bool Changed(const ExecState& state, const std::vector<int>& params);
+
+ private:
+  bool seen_ = false;
+  Row values_;
+};
+
+// A WITH query while its statement runs.
+struct CteState {
+  CteState(ExecState* state, const planner::PlanNode& plan) : rows(state, plan) {}
+  LazyRows rows;
+  ChangeDetector bindings;
+};
+
+}  // namespace borealis::executor

@@ -1,0 +1,34 @@
+// EXPLAIN's output, in the style of PostgreSQL's.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "writer-node/planner/plan.h"
+
+namespace borealis::planner {
+
+struct NodeProfile {
+  uint64_t loops = 0;
+  uint64_t rows = 0;       // of all loops, as are the times
+  int64_t startup_us = 0;  // until the first row
+  int64_t total_us = 0;
+};
+
+// What EXPLAIN ANALYZE measures. An execution fills `nodes` (ExecContext::profile), and its caller
+// the rest.
+struct Profile {
+  std::function<int64_t()> now_us;  // null: nodes are not timed
+  std::map<const PlanNode*, NodeProfile> nodes;
+  int64_t planning_us = 0;
+  int64_t execution_us = 0;
+};
+
+// Returns the rows of EXPLAIN's answer: the lines of the text format, or one document in any other.
+std::vector<std::string> ExplainPlan(const Plan& plan, const parser::ExplainStmt& options,
+                                     const Profile& profile);
+
+}  // namespace borealis::planner

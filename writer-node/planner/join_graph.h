@@ -1,0 +1,98 @@
+// FROM and WHERE as a set of leaves and conditions, and the choice of an order to join them in.
+// Private to this module.
+//
+// Inner joins dissolve into leaves and conditions. The nullable side of a LEFT or RIGHT JOIN is one
+// leaf that keeps its own ON, and so is the sub-select of EXISTS, NOT EXISTS or IN. Such a leaf may
+// be joined at any time after the leaves that it reads, because
+// (A LEFT JOIN B) JOIN C = (A JOIN C) LEFT JOIN B whenever B's ON does not read C and the
+// conditions that read B are applied after it.
+#pragma once
+
+#include <list>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "writer-node/planner/select.h"
+
+namespace borealis::planner {
+
+// A product of items under conditions. No item is an inner join, and their filters are among the
+// conditions.
+struct Product {
+  std::vector<const binder::From*> items;
+  std::vector<const sql::Expr*> conditions;
+
+  void Add(const binder::From& from);
+  void AddCondition(const sql::Expr& condition);  // splits it at AND
+};
+
+struct JoinLeaf {
+  std::vector<const binder::From*> items;  // one, unless `kind` is not kInner
+  JoinKind kind = JoinKind::kInner;
+  std::set<int> ids;
+  std::set<int> needs;   // columns of other leaves that must be joined before it
+  bool lateral = false;  // its items read some of them
+  std::vector<Conjunct*> own;
+  std::vector<Conjunct*> on;  // unless `kind` is kInner
+  // Of a semi join whose ON only equates these with other leaves. Once made distinct on them it is
+  // an inner join, and so may come first.
+  std::vector<const sql::Expr*> unique_keys;
+
+  // Returns its table if it is one.
+  const binder::From* table() const;
+  // Returns its items under its own conditions and `more`.
+  Product With(const std::vector<Conjunct*>& more) const;
+};
+
+struct JoinGraph {
+  std::list<Conjunct> storage;  // their `ids` are columns of this graph only
+  std::vector<JoinLeaf> leaves;
+  std::vector<Conjunct*> conditions;  // those that belong to no leaf
+  std::set<int> ids;
+};
+
+JoinGraph MakeJoinGraph(Planner& planner, const Product& product);
+
+bool IsSubset(const std::set<int>& part, const std::set<int>& whole);
+bool Overlap(const std::set<int>& a, const std::set<int>& b);
+
+// The sides of an equality that can be hashed.
+struct HashKey {
+  const sql::Expr* inner = nullptr;  // reads some of the given columns, and no others
+  const sql::Expr* other = nullptr;  // reads none of them
+  sql::Type type;
+};
+// With `ignore_outer`, `inner` may read columns of outer queries as well.
+std::optional<HashKey> HashKeyOf(const Planner& planner, const Conjunct& conjunct,
+                                 const std::set<int>& ids, bool ignore_outer = true);
+
+// ---- join_order.cc
+struct Estimate {
+  double rows = 1;
+  double cost = 0;
+};
+
+enum class JoinMethod : uint8_t {
+  kScan,       // reads the leaf once: a hash join, or a loop over its kept rows
+  kLookup,     // LookupJoin
+  kParameter,  // runs the leaf again for each left row
+};
+
+struct JoinStep {
+  size_t leaf = 0;
+  JoinMethod method = JoinMethod::kScan;
+  std::vector<Conjunct*> on;
+  Estimate total;  // of everything joined so far
+};
+
+// Returns all leaves in the cheapest order that it finds.
+std::vector<JoinStep> ChooseJoinOrder(Planner& planner, const JoinGraph& graph,
+                                      const SortRequest* sort);
+Estimate EstimateTable(Planner& planner, const binder::From& from,
+                       const std::vector<Conjunct*>& conjuncts);
+// Returns the best index whose first columns `on` equates with other leaves.
+std::optional<AccessPath> LookupPath(Planner& planner, const JoinLeaf& leaf,
+                                     const std::vector<Conjunct*>& on);
+
+}  // namespace borealis::planner
