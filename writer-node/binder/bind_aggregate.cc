@@ -94,8 +94,8 @@ bool SameAggregate(const AggregateSpec& a, const AggregateSpec& b) {
   const auto same_order = [&](const auto& x, const auto& y) {
     return same(x.first, y.first) && x.second == y.second;
   };
-  const bool same_filter = a.filter == nullptr || b.filter == nullptr ? a.filter == b.filter
-                                                                      : same(a.filter, b.filter);
+  const bool same_filter =
+      a.filter == nullptr || b.filter == nullptr ? a.filter == b.filter : same(a.filter, b.filter);
   return a.aggregate == b.aggregate && a.distinct == b.distinct && same_filter &&
          a.within_group == b.within_group && std::ranges::equal(a.args, b.args, same) &&
          std::ranges::equal(a.direct_args, b.direct_args, same) &&

@@ -187,10 +187,9 @@ FromPtr BindFromSubquery(Binder& binder, const parser::FromSubquery& item, Scope
 void ShowRelation(Binder& binder, ScopeRelation relation, const parser::Alias& alias, Scope* scope,
                   const Query* owner, int location) {
   if (alias.columns.size() > relation.columns.size()) {
-    Fail("42P10",
-         "table \"" + relation.alias + "\" has " + std::to_string(relation.columns.size()) +
-             " columns available but " + std::to_string(alias.columns.size()) +
-             " columns specified");
+    Fail("42P10", "table \"" + relation.alias + "\" has " +
+                      std::to_string(relation.columns.size()) + " columns available but " +
+                      std::to_string(alias.columns.size()) + " columns specified");
   }
   for (const ScopeRelation& other : scope->relations) {
     if (other.alias == relation.alias && !relation.alias.empty() &&

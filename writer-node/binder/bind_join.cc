@@ -13,8 +13,8 @@ using JoinSide = std::span<const ScopeColumn>;
 const ScopeColumn& UsingColumn(JoinSide side, const std::string& name, const char* which) {
   const auto count = std::ranges::count(side, name, &ScopeColumn::name);
   if (count == 0) {
-    Fail("42703", "column \"" + name + "\" specified in USING clause does not exist in " + which +
-                      " table");
+    Fail("42703",
+         "column \"" + name + "\" specified in USING clause does not exist in " + which + " table");
   }
   if (count > 1) {
     Fail("42702",

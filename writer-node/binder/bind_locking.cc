@@ -31,7 +31,8 @@ class RowLocker {
     bool found = false;
     for (const FromPtr& from : query->from) found |= Visit(query, from.get(), name, false);
     if (name == nullptr || found) return;
-    Fail("42P01", "relation \"" + name->name + "\" in " + text_ + " clause not found in FROM clause",
+    Fail("42P01",
+         "relation \"" + name->name + "\" in " + text_ + " clause not found in FROM clause",
          name->location);
   }
 

@@ -59,7 +59,8 @@ void BindTargets(Binder& binder, const parser::SelectStmt& select, Scope* scope,
     output.name = target.name.empty() ? ColumnNameOf(*target.expr) : target.name;
     const bool scalar_subquery = output.expr->kind == sql::ExprKind::kSubplan &&
                                  output.expr->subplan_kind == sql::SubplanKind::kScalar;
-    if (target.name.empty() && scalar_subquery && target.expr->kind == parser::ExprKind::kSubquery) {
+    if (target.name.empty() && scalar_subquery &&
+        target.expr->kind == parser::ExprKind::kSubquery) {
       output.name = binder.out_->subqueries[output.expr->slot].query->outputs[0].name;
     }
     SetOrigin(*scope, &output);

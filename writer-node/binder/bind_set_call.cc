@@ -63,7 +63,8 @@ void RunNoLaterThan(SetStage stage, const sql::Expr& expr, Query* query) {
 void RefuseConditionalCalls(const Binder& binder, const sql::Expr& expr, const Query* query) {
   sql::Visit(expr, [&](const sql::Expr& e) {
     const bool coalesce = e.kind == sql::ExprKind::kCoalesce;
-    if (!coalesce && e.kind != sql::ExprKind::kCase && e.kind != sql::ExprKind::kCaseOf) return true;
+    if (!coalesce && e.kind != sql::ExprKind::kCase && e.kind != sql::ExprKind::kCaseOf)
+      return true;
     if (const sql::Expr* call = FindComputed(binder, e, query, ColumnRole::kSetCall)) {
       Fail("0A000",
            std::string("set-returning functions are not allowed in ") +
@@ -228,7 +229,8 @@ void PlaceSetCalls(const Binder& binder, Query* query) {
   for (const SortSpec& spec : query->order_by) sort_by(spec.output);
   for (int output : query->distinct_on) sort_by(output);
   // The calls of the select list advance together, so either all wait for the sort or none does.
-  const bool waits = !query->order_by.empty() && (!query->distinct || !query->distinct_on.empty()) &&
+  const bool waits = !query->order_by.empty() &&
+                     (!query->distinct || !query->distinct_on.empty()) &&
                      std::ranges::none_of(query->set_columns, [](const SetColumn& column) {
                        return column.stage == SetStage::kBeforeSort;
                      });

@@ -272,7 +272,7 @@ class Binder {
   std::vector<sql::TypeOid> param_types_;
   int volatile_calls_ = 0;
   std::vector<RelationRead> reads_;
-  catalog::Oid check_as_ = 0;  // the owner of the view that is being expanded
+  catalog::Oid check_as_ = 0;                   // the owner of the view that is being expanded
   const catalog::PinnedQuery* view_ = nullptr;  // its definition
   std::vector<catalog::Oid> open_views_;
   bool defining_view_ = false;

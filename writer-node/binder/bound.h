@@ -35,8 +35,8 @@ struct Statement {
   std::shared_ptr<BoundModify> modify;
   std::vector<Subquery> subqueries;
   std::vector<std::unique_ptr<CommonTable>> ctes;  // of all levels
-  std::vector<sql::Type> param_types;  // $1..$n
-  int next_column_id = 0;              // ids below are taken
+  std::vector<sql::Type> param_types;              // $1..$n
+  int next_column_id = 0;                          // ids below are taken
   std::vector<std::string> search_path;
   bool calls_volatile = false;  // a function that must not run twice
   std::vector<NamedObject> names;

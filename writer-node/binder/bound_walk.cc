@@ -201,7 +201,8 @@ bool CallsVolatile(const Statement& statement, const sql::Expr& expr) {
 
 bool CallsVolatile(const Statement& statement, const From& from) {
   bool found = false;
-  ForEachExpr(const_cast<From*>(&from), [&](ExprPtr* e) { found |= CallsVolatile(statement, **e); });
+  ForEachExpr(const_cast<From*>(&from),
+              [&](ExprPtr* e) { found |= CallsVolatile(statement, **e); });
   return found;
 }
 

@@ -3,8 +3,8 @@
 //   clause            non-recursive term    recursive term
 //   DEPTH FIRST       ARRAY[ROW(keys)]      previous || ROW(keys)
 //   BREADTH FIRST     ROW(0, keys)          ROW(previous depth + 1, keys)
-//   CYCLE, mark       default               CASE WHEN ROW(keys) = ANY (previous path) THEN value ...
-//   CYCLE, path       ARRAY[ROW(keys)]      previous path || ROW(keys)
+//   CYCLE, mark       default               CASE WHEN ROW(keys) = ANY (previous path) THEN value
+//   ... CYCLE, path       ARRAY[ROW(keys)]      previous path || ROW(keys)
 //
 // Rows that are marked as a cycle are not followed further.
 #include <algorithm>
@@ -53,9 +53,9 @@ class AddedColumns {
 
  private:
   void Add(const std::string& name, const char* what, ExprPtr value, int location) {
-    const bool taken = std::ranges::find(entry_.columns, name, &BoundColumn::name) !=
-                           entry_.columns.end() ||
-                       std::ranges::find(outputs, name, &OutputColumn::name) != outputs.end();
+    const bool taken =
+        std::ranges::find(entry_.columns, name, &BoundColumn::name) != entry_.columns.end() ||
+        std::ranges::find(outputs, name, &OutputColumn::name) != outputs.end();
     if (taken) {
       Fail("42601",
            std::string(what) + " column name \"" + name +

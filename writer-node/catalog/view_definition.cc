@@ -6,6 +6,7 @@
 
 #include "common/base/bytes.h"
 #include "common/sql/user_types.h"
+#include "writer-node/catalog/sql_types.h"
 #include "writer-node/catalog/virtual_tables.h"
 
 namespace borealis::catalog {
@@ -186,7 +187,7 @@ class ViewPrinter {
   }
 
   void ReplaceType(const PinnedType& named) {
-    const std::optional<sql::Type> type = catalog_.FindType(named.oid);
+    const std::optional<sql::Type> type = FindSqlType(catalog_, named.oid);
     if (!type.has_value() || type->definition == nullptr) return;
     const auto [first, last] = NameAt(named.offset);
     const sql::TypeDefinition* definition = type->definition.get();

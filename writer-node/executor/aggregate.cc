@@ -207,8 +207,8 @@ AggregateFactory::AggregateFactory(ExecState* state, const planner::AggregateCal
 }
 
 std::unique_ptr<sql::AggregateState> AggregateFactory::Make() const {
-  return sql::MakeAggregateState(*call_->aggregate,
-                                 sql::AggregateSetup{arg_types_, call_->type, order_, &state_->eval});
+  return sql::MakeAggregateState(
+      *call_->aggregate, sql::AggregateSetup{arg_types_, call_->type, order_, &state_->eval});
 }
 
 OperatorPtr MakeOperator(ExecState* state, const planner::Aggregate& node) {

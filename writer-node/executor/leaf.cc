@@ -1,4 +1,5 @@
-// Leaves that read no stored table: Result, Values, sequences, and the virtual tables of the catalog.
+// Leaves that read no stored table: Result, Values, sequences, and the virtual tables of the
+// catalog.
 #include <optional>
 #include <utility>
 
@@ -55,7 +56,8 @@ class ValuesOp final : public Operator {
 
 class SequenceScanOp final : public Operator {
  public:
-  SequenceScanOp(ExecState* state, const planner::SequenceScan& node) : state_(state), node_(node) {}
+  SequenceScanOp(ExecState* state, const planner::SequenceScan& node)
+      : state_(state), node_(node) {}
 
   SqlStatus Open() override {
     done_ = false;

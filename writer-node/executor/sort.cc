@@ -170,8 +170,7 @@ SqlResult<std::optional<int64_t>> EvalCount(ExecState* state, const sql::ExprPtr
   return std::optional<int64_t>(value.int_value());
 }
 
-RowLess::RowLess(const std::vector<planner::SortKey>& keys,
-                 const std::vector<sql::Type>& types) {
+RowLess::RowLess(const std::vector<planner::SortKey>& keys, const std::vector<sql::Type>& types) {
   for (const planner::SortKey& key : keys) {
     const size_t slot = static_cast<size_t>(key.slot);
     keys_.push_back({slot, types[slot], key.descending, key.nulls_first});

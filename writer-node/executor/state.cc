@@ -108,8 +108,8 @@ bool HasNull(const Row& row) {
 size_t RowHash::operator()(const Row& row) const {
   uint64_t hash = 0;
   for (size_t i = 0; i < row.size(); i++) {
-    hash = (hash ^ (row[i].is_null() ? 1 : sql::HashDatum(types_[i], row[i]))) *
-           0x9E3779B97F4A7C15ull;
+    hash =
+        (hash ^ (row[i].is_null() ? 1 : sql::HashDatum(types_[i], row[i]))) * 0x9E3779B97F4A7C15ull;
     hash ^= hash >> 29;
   }
   return hash;

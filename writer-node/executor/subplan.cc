@@ -105,7 +105,8 @@ SqlResult<Datum> ExecState::SubplanState::FindInRows(const sql::Expr& expr,
   if (subplan_.bindings.empty() && rows_ == nullptr) {
     rows_ = std::make_unique<LazyRows>(state_, *subplan_.plan);
   }
-  RowStore::Reader reader = rows_ != nullptr ? rows_->rows().NewReader() : RowStore::Reader(nullptr);
+  RowStore::Reader reader =
+      rows_ != nullptr ? rows_->rows().NewReader() : RowStore::Reader(nullptr);
   Datum found = Datum::Bool(false);
   Row right;
   for (size_t i = 0;; ++i) {
@@ -120,7 +121,8 @@ SqlResult<Datum> ExecState::SubplanState::FindInRows(const sql::Expr& expr,
 SqlStatus ExecState::SubplanState::LoadHashTable(const sql::Expr& expr) {
   std::vector<sql::Type> types = TypesOf(expr.args);
   for (size_t i = 0; i < types.size(); ++i) {
-    if (types[i].collation == nullptr) types[i].collation = subplan_.plan->columns[i].type.collation;
+    if (types[i].collation == nullptr)
+      types[i].collation = subplan_.plan->columns[i].type.collation;
   }
   complete_rows_ = MakeRowSet(types);
   rows_with_null_ = MakeRowSet(types);

@@ -29,7 +29,8 @@ struct ExecState::SubplanState {
   ExecState* const state_;
   const planner::Subplan& subplan_;
   OperatorPtr root_;
-  // Without bindings the rows are the same for every row of the expression, so one of these is kept.
+  // Without bindings the rows are the same for every row of the expression, so one of these is
+  // kept.
   std::optional<Datum> value_;
   std::unique_ptr<LazyRows> rows_;
   std::optional<RowSet> complete_rows_;  // without a NULL

@@ -63,7 +63,7 @@ struct FromJoin final : FromItem {
   FromPtr right;
   std::vector<std::string> using_columns;
   std::string using_alias;  // USING (...) AS name
-  ExprPtr on;  // may be null
+  ExprPtr on;               // may be null
 };
 
 // A target of SELECT or RETURNING, or (name = expr) of UPDATE.

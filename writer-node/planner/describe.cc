@@ -351,7 +351,8 @@ std::vector<std::string> ColumnTexts(const PlanNode& node, bool qualified) {
   const bool own_names =
       ChangesRows(node) || node.kind == NodeKind::kSetOp || node.kind == NodeKind::kRecursiveUnion;
   Texts out = own_names ? Texts() : InputTexts(node, qualified);
-  if (node.kind == NodeKind::kProject) return ExprTexts(static_cast<const Project&>(node).exprs, out);
+  if (node.kind == NodeKind::kProject)
+    return ExprTexts(static_cast<const Project&>(node).exprs, out);
   if (node.kind == NodeKind::kAggregate) {
     const auto& aggregate = static_cast<const Aggregate&>(node);
     const Texts input = std::move(out);

@@ -15,8 +15,8 @@ struct NodeProperty {
 };
 
 struct NodeDescription {
-  std::string type;     // "Index Scan"
-  std::string heading;  // "Index Scan using t_pkey on t"
+  std::string type;                    // "Index Scan"
+  std::string heading;                 // "Index Scan using t_pkey on t"
   std::vector<NodeProperty> identity;  // what the heading says beside the type
   std::vector<NodeProperty> details;
 };

@@ -174,7 +174,8 @@ class Explainer {
       text += "time=" + Milliseconds(measured.startup_us, measured.loops) + ".." +
               Milliseconds(measured.total_us, measured.loops) + " ";
     }
-    return text + "rows=" + RowsPerLoop(measured) + " loops=" + std::to_string(measured.loops) + ")";
+    return text + "rows=" + RowsPerLoop(measured) + " loops=" + std::to_string(measured.loops) +
+           ")";
   }
 
   void AddLines(const PlanNode& top, size_t depth, bool qualified) {

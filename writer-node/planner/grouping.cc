@@ -15,7 +15,7 @@ AggregateCall LowerAggregate(Planner& planner, const binder::AggregateSpec& spec
   call.direct_args = planner.LowerAll(spec.direct_args, key_ids);
   call.args = planner.LowerAll(spec.args, ids);
   call.distinct = spec.distinct;
-  call.filter = LowerIfAny(planner, spec.filter, ids);
+  call.filter = LowerOptional(planner, spec.filter, ids);
   call.type = spec.type;
   for (const auto& [expr, sort] : spec.order_by) {
     call.order_by.push_back(planner.Lower(*expr, ids));
@@ -71,9 +71,9 @@ void AddWindow(Planner& planner, const binder::Window& window, std::vector<SortK
     AddSort(std::move(keys), rel);
   }
   node->frame = binder::CloneFrame(window.frame);
-  node->frame.start.offset = LowerIfAny(planner, window.frame.start.offset, {});
-  node->frame.end.offset = LowerIfAny(planner, window.frame.end.offset, {});
-  node->frame.range_key = LowerIfAny(planner, window.frame.range_key, rel->ids);
+  node->frame.start.offset = LowerOptional(planner, window.frame.start.offset, {});
+  node->frame.end.offset = LowerOptional(planner, window.frame.end.offset, {});
+  node->frame.range_key = LowerOptional(planner, window.frame.range_key, rel->ids);
   node->columns = rel->node->columns;
   for (const binder::WindowCall& call : window.calls) {
     node->calls.push_back(

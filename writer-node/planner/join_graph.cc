@@ -108,7 +108,8 @@ class GraphBuilder {
   }
 
   bool ReadsGraph(const std::map<int, sql::Type>& columns) const {
-    return std::ranges::any_of(columns, [&](const auto& c) { return graph_.ids.count(c.first) > 0; });
+    return std::ranges::any_of(columns,
+                               [&](const auto& c) { return graph_.ids.count(c.first) > 0; });
   }
 
   bool IsJoinable(const binder::Query& query, bool exists) const {

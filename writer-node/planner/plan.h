@@ -69,12 +69,12 @@ struct Limit final : UnaryNode {
 struct AggregateCall {
   const sql::Aggregate* aggregate = nullptr;
   std::vector<ExprPtr> direct_args;  // of an ordered-set aggregate, over the group's keys
-  std::vector<ExprPtr> args;            // over the child's row; none for count(*)
+  std::vector<ExprPtr> args;         // over the child's row; none for count(*)
   bool distinct = false;
-  ExprPtr filter;                 // may be null
-  std::vector<ExprPtr> order_by;  // over the child's row
+  ExprPtr filter;                   // may be null
+  std::vector<ExprPtr> order_by;    // over the child's row
   std::vector<SortKey> order_keys;  // over the values of order_by followed by those of args
-  sql::Type type;  // of the result
+  sql::Type type;                   // of the result
 };
 
 // Groups the rows by each set of keys. Yields the keys (NULL where not in the set), the calls'
@@ -148,8 +148,8 @@ struct LookupJoin final : JoinNode, TableAccess {
 struct HashJoin final : JoinNode {
   HashJoin() : JoinNode(NodeKind::kHashJoin) {}
   PlanPtr right;
-  std::vector<ExprPtr> left_keys;   // over the left row
-  std::vector<ExprPtr> right_keys;  // over the right row
+  std::vector<ExprPtr> left_keys;    // over the left row
+  std::vector<ExprPtr> right_keys;   // over the right row
   std::vector<sql::Type> key_types;  // to hash and compare both sides by
   // The internal parameters that the right side reads. The table is kept until one changes.
   std::vector<int> right_params;

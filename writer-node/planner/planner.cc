@@ -39,7 +39,8 @@ void SimplifyAll(Planner& planner) {
   for (const auto& table : statement->ctes) {
     if (table->query != nullptr) Simplify(statement, table->query.get());
   }
-  for (binder::Subquery& subquery : statement->subqueries) Simplify(statement, subquery.query.get());
+  for (binder::Subquery& subquery : statement->subqueries)
+    Simplify(statement, subquery.query.get());
 }
 
 // WITH queries that change rows run to their end whether or not anything reads them.

@@ -1,9 +1,9 @@
 // The planner's inside. Private to this module.
 //
-// A query is simplified first (simplify.cc). Its FROM is then taken apart into leaves and conditions
-// (join_graph.h). Conditions on one leaf go to it, where an access path is chosen, and the leaves
-// are joined in the order of least estimated cost. Above come aggregation, windows, projection,
-// distinct, sort and limit.
+// A query is simplified first (simplify.cc). Its FROM is then taken apart into leaves and
+// conditions (join_graph.h). Conditions on one leaf go to it, where an access path is chosen, and
+// the leaves are joined in the order of least estimated cost. Above come aggregation, windows,
+// projection, distinct, sort and limit.
 //
 // Columns have numbers (binder/bound.h) until an expression is lowered onto the layout of the row
 // it is evaluated over. A number that the layout lacks belongs to an outer query or to the left
@@ -143,7 +143,7 @@ class Planner {
   std::map<const binder::Query*, std::pair<double, double>> estimates_;  // rows and cost
   std::map<const binder::CommonTable*, CteSlot> ctes_;
   std::vector<ExprPtr> made_exprs_;  // conditions that the statement does not hold
-  std::set<int> whole_rows_;  // first column numbers of tables whose whole row is wanted
+  std::set<int> whole_rows_;         // first column numbers of tables whose whole row is wanted
 };
 
 // The children of a node, left first.

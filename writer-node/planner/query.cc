@@ -184,8 +184,8 @@ class QueryFinisher {
     locks_.push_back(std::move(target));
   }
 
-  // Projects the outputs, then the primary keys of the locked tables, then what is read later (these
-  // alone have numbers). A postponed output is NULL for now.
+  // Projects the outputs, then the primary keys of the locked tables, then what is read later
+  // (these alone have numbers). A postponed output is NULL for now.
   void ProjectOutputs() {
     auto project = std::make_unique<Project>();
     std::vector<ExprPtr>& exprs = project->exprs;
@@ -269,14 +269,14 @@ class QueryFinisher {
         !query_.with_ties && is_stable(query_.limit) && is_stable(query_.offset)) {
       auto& sort = static_cast<Sort&>(*rel_.node);
       sort.limit = planner_.Lower(*query_.limit, {});
-      sort.offset = LowerIfAny(planner_, query_.offset, {});
+      sort.offset = LowerOptional(planner_, query_.offset, {});
     }
   }
 
   void AddLimit() {
     auto limit = std::make_unique<Limit>();
-    limit->limit = LowerIfAny(planner_, query_.limit, {});
-    limit->offset = LowerIfAny(planner_, query_.offset, {});
+    limit->limit = LowerOptional(planner_, query_.limit, {});
+    limit->offset = LowerOptional(planner_, query_.offset, {});
     if (query_.with_ties) limit->ties = OrderKeys();
     Stack(std::move(limit), &rel_);
     if (query_.limit != nullptr) rel_.node->rows = LimitedRows(*query_.limit, rel_.node->rows);

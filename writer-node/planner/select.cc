@@ -58,7 +58,7 @@ void AddSort(std::vector<SortKey> keys, Rel* rel) {
   rel->order.clear();
 }
 
-ExprPtr LowerIfAny(Planner& planner, const ExprPtr& expr, const std::vector<int>& ids) {
+ExprPtr LowerOptional(Planner& planner, const ExprPtr& expr, const std::vector<int>& ids) {
   return expr == nullptr ? nullptr : planner.Lower(*expr, ids);
 }
 

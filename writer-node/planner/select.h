@@ -15,7 +15,7 @@ void Stack(std::unique_ptr<UnaryNode> node, Rel* rel);
 // Returns the slots that hold the values of `exprs`, and appends columns for those that need one.
 std::vector<int> SlotsFor(Planner& planner, const std::vector<const sql::Expr*>& exprs, Rel* rel);
 void AddSort(std::vector<SortKey> keys, Rel* rel);
-ExprPtr LowerIfAny(Planner& planner, const ExprPtr& expr, const std::vector<int>& ids);
+ExprPtr LowerOptional(Planner& planner, const ExprPtr& expr, const std::vector<int>& ids);
 SetCall LowerSetCall(Planner& planner, const SetCall& call, const std::vector<int>& ids);
 
 // Returns how many of `rows` a LIMIT is expected to keep.

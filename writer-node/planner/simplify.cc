@@ -1,5 +1,6 @@
-// Rewrites a bound query into an equivalent one that can be planned better: sub-selects and views in
-// FROM are merged into it, or else receive its conditions and lose the columns that it does not read.
+// Rewrites a bound query into an equivalent one that can be planned better: sub-selects and views
+// in FROM are merged into it, or else receive its conditions and lose the columns that it does not
+// read.
 #include <algorithm>
 #include <map>
 #include <utility>
