@@ -204,6 +204,8 @@ void ExprPrinter::PrintValueFunction(const sql::Expr& e) {
 bool ExprPrinter::PrintKeywordCall(const sql::Expr& call) {
   const std::string_view name = call.function->name;
   const std::string source = SourceAt(call);
+  // Stored expressions have the call that the grammar makes of key words, which is qualified.
+  const bool stored = source.starts_with("pg_catalog.");
   const auto& args = call.args;
   const auto part = [&](std::string_view before, size_t at) {
     out_ += before;
@@ -211,20 +213,20 @@ bool ExprPrinter::PrintKeywordCall(const sql::Expr& call) {
   };
   if (name == "extract" && args[0]->kind == ExprKind::kConst && !args[0]->value.is_null()) {
     part("EXTRACT(" + std::string(args[0]->value.string_value()) + " FROM ", 1);
-  } else if (name == "timezone" && args.size() == 2 && source.starts_with("at")) {
+  } else if (name == "timezone" && args.size() == 2 && (stored || source.starts_with("at"))) {
     out_ += '(';
     PrintOperand(*args[1], call, false);
     out_ += " AT TIME ZONE ";
     PrintOperand(*args[0], call, false);
-  } else if (name == "position" && source.starts_with("position")) {
+  } else if (name == "position" && (stored || source.starts_with("position"))) {
     part("POSITION((", 1);
     part(") IN (", 0);
     out_ += ')';
-  } else if (name == "substring" && source.find(" from ") < source.find(',')) {
+  } else if (name == "substring" && (stored || source.find(" from ") < source.find(','))) {
     part("SUBSTRING(", 0);
     part(" FROM ", 1);
     if (args.size() > 2) part(" FOR ", 2);
-  } else if (name.size() == 5 && name.ends_with("trim") && source.starts_with("trim")) {
+  } else if (name.size() == 5 && name.ends_with("trim") && (stored || source.starts_with("trim"))) {
     out_ += name[0] == 'b' ? "TRIM(BOTH" : (name[0] == 'l' ? "TRIM(LEADING" : "TRIM(TRAILING");
     if (args.size() > 1) part(" ", 1);
     part(" FROM ", 0);

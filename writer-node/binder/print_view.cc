@@ -1,11 +1,47 @@
 #include "writer-node/binder/print_view.h"
 
+#include "writer-node/binder/print_query.h"
+#include "writer-node/catalog/view_definition.h"
+#include "writer-node/catalog/virtual_objects.h"
+#include "writer-node/parser/parser.h"
+
 namespace borealis::binder {
 
 sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
                                       const catalog::SnapshotPtr& catalog,
                                       const catalog::TableDescriptor& view, bool pretty) {
-  return " " + view.view.sql + ";";
+  const std::optional<catalog::PinnedQuery> pinned = catalog::DecodeViewDefinition(view.view.sql);
+  if (!pinned) {
+    return sql::SqlStatus("XX001", "the definition of view \"" + view.name + "\" cannot be read");
+  }
+  SQL_ASSIGN_OR_RETURN(const auto parsed, parser::Parse(pinned->sql));
+  std::vector<BoundColumn> outputs;
+  std::vector<std::string> names;
+  for (const catalog::ColumnDescriptor& column : catalog::VisibleColumns(view)) {
+    outputs.push_back({-1, column.name, column.type()});
+    names.push_back(column.name);
+  }
+  BindOptions options;
+  options.catalog = catalog;
+  options.search_path = pinned->search_path;
+  Binder binder(options);
+  binder.view_ = &*pinned;
+  binder.defining_view_ = true;  // it may read materialized views that are not populated
+  QueryPrinter printer(session, binder, pinned->sql, pretty);
+  // The text as it was written, with the present names, serves where the printer gives up. It means
+  // the same, but lacks PostgreSQL's layout.
+  const auto as_written = [&] {
+    return " " + catalog::ViewQueryText(view.view.sql, *catalog, names) + ";";
+  };
+  try {
+    printer.PrintQuery(static_cast<const parser::SelectStmt&>(*parsed[0].statement), nullptr,
+                       outputs);
+  } catch (const UnprintableQuery&) {
+    return as_written();
+  } catch (const BindFailure&) {
+    return as_written();
+  }
+  return printer.Take() + ";";
 }
 
 }  // namespace borealis::binder

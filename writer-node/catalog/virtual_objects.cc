@@ -1,9 +1,11 @@
 #include "writer-node/catalog/virtual_objects.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "common/sql/collation.h"
 #include "common/sql/io.h"
+#include "writer-node/catalog/statistics.h"
 #include "writer-node/catalog/virtual_tables.h"
 
 namespace borealis::catalog {
@@ -97,6 +99,15 @@ std::optional<TypeEntry> NamedUserType(const CatalogSnapshot& catalog, std::stri
   return RowTypeEntry(*table);
 }
 
+// Statistics have no widths, so sizes are estimated from these.
+constexpr double kEntryOverheadBytes = 24;
+constexpr double kVariableValueBytes = 32;
+
+double AssumedBytes(const CatalogSnapshot& catalog, const ColumnDescriptor& column) {
+  const std::optional<TypeEntry> type = FindTypeEntry(catalog, column.type_oid);
+  return type && type->length > 0 ? type->length : kVariableValueBytes;
+}
+
 }  // namespace
 
 RelationEntry EntryOf(const TableDescriptor& table, const IndexDescriptor* index) {
@@ -171,7 +182,21 @@ std::string_view ForeignKeyActionName(ForeignKeyAction action) {
 
 RelationEstimate EstimateRelation(const CatalogSnapshot& catalog, const RelationEntry& relation) {
   if (relation.sequence != nullptr) return {1, 1};
-  return {};
+  const TableDescriptor& table = *relation.table;
+  if (table.is_virtual || !table.has_storage()) return {};
+  const std::optional<double> rows = TableStatistics(catalog, table).rows();
+  if (!rows) return {};
+  constexpr double kPageBytes = 8192;
+  double bytes = kEntryOverheadBytes;
+  if (relation.index == nullptr) {
+    for (const ColumnDescriptor& column : table.columns) bytes += AssumedBytes(catalog, column);
+  } else {
+    for (const IndexColumn& key : relation.index->columns) {
+      bytes += AssumedBytes(catalog, IndexedColumn(table, key));
+    }
+  }
+  const double pages = std::min<double>(std::ceil(*rows * bytes / kPageBytes), INT32_MAX);
+  return {*rows, static_cast<int64_t>(pages)};
 }
 
 std::optional<TypeEntry> FindTypeEntry(const CatalogSnapshot& catalog, Oid oid) {

@@ -1,4 +1,4 @@
-// The functions that describe catalog objects: names, definitions, comments and properties.
+// The functions that describe catalog objects: names, definitions and comments.
 #include <sstream>
 
 #include "common/sql/system/display_names.h"
@@ -115,49 +115,6 @@ SqlStatus UserById(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return ReturnText(role ? role->name : "unknown (OID=" + std::to_string(OidOf(a[0])) + ")", out);
 }
 
-SqlStatus IndexColumnProperty(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  SQL_CATALOG_OR_RETURN(catalog);
-  SQL_ASSIGN_OR_RETURN(const auto rows, catalog->Select("pg_index", "indexrelid", OidOf(a[0]),
-                                                        {"indoption", "indnatts"}));
-  const int64_t column = a[1].int_value();
-  if (rows.empty() || column < 1 || column > std::stoi(rows[0][1].value_or("0"))) return {};
-  const std::string_view property = a[2].string_value();
-  if (property == "returnable") return ReturnBool(true, out);
-  std::istringstream options(rows[0][0].value_or(""));
-  int option = 0;
-  for (int64_t i = 0; i < column; ++i) options >> option;
-  if (property == "orderable") return ReturnBool(!options.fail(), out);
-  if (options.fail()) return {};  // an INCLUDE column
-  if (property == "asc") return ReturnBool((option & 1) == 0, out);
-  if (property == "desc") return ReturnBool((option & 1) != 0, out);
-  if (property == "nulls_first") return ReturnBool((option & 2) != 0, out);
-  if (property == "nulls_last") return ReturnBool((option & 2) == 0, out);
-  if (property == "search_array" || property == "search_nulls") return ReturnBool(true, out);
-  return property == "distance_orderable" ? ReturnBool(false, out) : SqlStatus();
-}
-
-SqlResult<std::string> KindOfRelation(CallInfo& call, uint32_t relation) {
-  SQL_CATALOG_OR_RETURN(catalog);
-  SQL_ASSIGN_OR_RETURN(const auto rows,
-                       catalog->Select("pg_class", "oid", relation, {"relkind", "relpersistence"}));
-  return rows.empty() ? std::string() : rows[0][0].value_or("") + rows[0][1].value_or("");
-}
-
-SqlStatus IsUpdatable(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  constexpr int64_t kUpdateInsertDelete = 1 << 2 | 1 << 3 | 1 << 4;
-  SQL_ASSIGN_OR_RETURN(const std::string kind, KindOfRelation(call, OidOf(a[0])));
-  const bool table = kind.starts_with('r');
-  if (n == 3) return ReturnBool(table && a[1].int_value() > 0, out);
-  return ReturnInt(table ? kUpdateInsertDelete : 0, out);
-}
-
-SqlStatus IsPublishable(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  constexpr uint32_t kFirstCreatedOid = 16384;
-  SQL_ASSIGN_OR_RETURN(const std::string kind, KindOfRelation(call, OidOf(a[0])));
-  if (kind.empty()) return {};
-  return ReturnBool(kind == "rp" && OidOf(a[0]) >= kFirstCreatedOid, out);
-}
-
 SqlStatus MyTemporarySchema(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   SQL_CATALOG_OR_RETURN(catalog);
   return ReturnInt(catalog->Find(ObjectClass::kSchema, {"pg_temp"}).value_or(0), out);
@@ -240,7 +197,7 @@ void AddDefinitionFunctions(RegistryBuilder* b) {
   b->Stable("shobj_description", {kOid, kName}, kText, SharedDescription);
 }
 
-void AddPropertyFunctions(RegistryBuilder* b) {
+void AddNameFunctions(RegistryBuilder* b) {
   using namespace oid;
   b->Stable("pg_table_is_visible", {kOid}, kBool, IsVisible<ObjectClass::kRelation>);
   b->Stable("pg_type_is_visible", {kOid}, kBool, IsVisible<ObjectClass::kType>);
@@ -249,8 +206,9 @@ void AddPropertyFunctions(RegistryBuilder* b) {
   b->Stable("pg_collation_is_visible", {kOid}, kBool, IsVisible<ObjectClass::kCollation>);
   b->Stable("pg_opclass_is_visible", {kOid}, kBool, IsVisible<ObjectClass::kOperatorClass>);
   for (const char* name :
-       {"pg_statistics_obj_is_visible", "pg_conversion_is_visible", "pg_ts_config_is_visible",
-        "pg_ts_dict_is_visible", "pg_ts_parser_is_visible", "pg_ts_template_is_visible"}) {
+       {"pg_opfamily_is_visible", "pg_statistics_obj_is_visible", "pg_conversion_is_visible",
+        "pg_ts_config_is_visible", "pg_ts_dict_is_visible", "pg_ts_parser_is_visible",
+        "pg_ts_template_is_visible"}) {
     b->Stable(name, {kOid}, kBool, NoSuchObject);
   }
   b->Stable("to_regclass", {kText}, kRegclass, ToReg);
@@ -260,10 +218,6 @@ void AddPropertyFunctions(RegistryBuilder* b) {
   b->Stable("to_regproc", {kText}, kRegproc, ToReg);
   b->Stable("to_regprocedure", {kText}, kRegprocedure, ToReg);
   b->Stable("to_regcollation", {kText}, kRegcollation, ToReg);
-  b->Stable("pg_index_column_has_property", {kRegclass, kInt4, kText}, kBool, IndexColumnProperty);
-  b->Stable("pg_relation_is_updatable", {kRegclass, kBool}, kInt4, IsUpdatable);
-  b->Stable("pg_column_is_updatable", {kRegclass, kInt2, kBool}, kBool, IsUpdatable);
-  b->Stable("pg_relation_is_publishable", {kRegclass}, kBool, IsPublishable);
   b->Stable("pg_my_temp_schema", {}, kOid, MyTemporarySchema);
   b->Stable("pg_is_other_temp_schema", {kOid}, kBool, IsOtherTemporarySchema);
 }
@@ -287,7 +241,7 @@ namespace borealis::sql {
 
 void RegisterCatalogFunctions(RegistryBuilder* b) {
   sysinfo::AddDefinitionFunctions(b);
-  sysinfo::AddPropertyFunctions(b);
+  sysinfo::AddNameFunctions(b);
 }
 
 }  // namespace borealis::sql

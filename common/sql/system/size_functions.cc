@@ -1,5 +1,6 @@
 // The sizes of relations, and the spelling of sizes. A relation's size is an estimate: the pages
 // that pg_class reports from its last statistics.
+#include <algorithm>
 #include <cstdlib>
 
 #include "common/sql/system/function_support.h"
@@ -74,6 +75,29 @@ SqlStatus SizePretty(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return ReturnText(pretty.ends_with("bytes") ? text + " bytes" : pretty, out);
 }
 
+SqlStatus SizeBytes(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  constexpr std::string_view kBlanks = " \t\n\r";
+  const std::string_view given = a[0].string_value();
+  const std::string_view text = given.substr(0, given.find_last_not_of(kBlanks) + 1);
+  const size_t unit_at = text.find_last_of("0123456789.") + 1;
+  std::string_view unit = text.substr(unit_at);
+  unit.remove_prefix(std::min(unit.find_first_not_of(kBlanks), unit.size()));
+  SqlStatus invalid("22023", "invalid size: \"" + std::string(given) + "\"");
+  const auto number = TextInput(Type{oid::kNumeric}, text.substr(0, unit_at));
+  if (!number.ok()) return invalid;
+  const auto same_letter = [](char x, char y) { return (x | 0x20) == (y | 0x20); };
+  for (size_t i = 0; i < std::size(kSizeUnits); ++i) {
+    if (!unit.empty() && !std::ranges::equal(unit, kSizeUnits[i], same_letter)) continue;
+    const Numeric factor = Numeric::FromInt(int64_t{1} << (10 * i));
+    SQL_ASSIGN_OR_RETURN(const Numeric bytes, Numeric::Multiply(number->numeric_value(), factor));
+    SQL_ASSIGN_OR_RETURN(const int64_t whole, bytes.ToInt64());
+    return ReturnInt(whole, out);
+  }
+  return std::move(invalid)
+      .WithDetail("Invalid size unit: \"" + std::string(unit) + "\".")
+      .WithHint(R"(Valid units are "bytes", "kB", "MB", "GB", "TB", and "PB".)");
+}
+
 }  // namespace
 }  // namespace borealis::sql::sysinfo
 
@@ -89,6 +113,7 @@ void RegisterSizeFunctions(RegistryBuilder* b) {
   b->Volatile("pg_total_relation_size", {kRegclass}, kInt8, RelationSize<true, true>);
   b->Volatile("pg_database_size", {kOid}, kInt8, sysinfo::DatabaseSize);
   b->Volatile("pg_database_size", {kName}, kInt8, sysinfo::DatabaseSize);
+  b->Add("pg_size_bytes", {kText}, kInt8, sysinfo::SizeBytes);
   b->Add("pg_size_pretty", {kInt8}, kText, sysinfo::SizePretty);
   b->Add("pg_size_pretty", {kNumeric}, kText, sysinfo::SizePretty);
 }
