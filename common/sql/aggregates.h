@@ -37,33 +37,11 @@ class AggregateState {
 // pg_aggregate.aggkind.
 enum class AggregateForm : char { kPlain = 'n', kOrderedSet = 'o', kHypothetical = 'h' };
 
-enum class AggregateKind : uint8_t {
-  kCountStar,
-  kCount,
-  kSumInt8,
-  kSumNumeric,
-  kSumInt8AsNumeric,
-  kSumDouble,
-  kAvgNumeric,
-  kAvgDouble,
-  kMin,
-  kMax,
-  kBoolAnd,
-  kBoolOr,
-  kStringAgg,
-  kArrayAgg,
-  kStddev,
-  kVariance,
-  kStddevPop,
-  kVariancePop,
-};
-
 struct Aggregate {
   uint32_t oid = 0;
   std::string_view name;
   std::vector<TypeOid> args;  // direct arguments first; a hypothetical-set one takes any
   TypeOid result = 0;
-  AggregateKind kind = AggregateKind::kCount;
   std::unique_ptr<AggregateState> (*make)(const AggregateSetup& setup) = nullptr;
   AggregateForm form = AggregateForm::kPlain;
   uint8_t direct_args = 0;

@@ -146,7 +146,6 @@ void AddCollectingAggregates(AggregateTable* table) {
   for (Aggregate& aggregate : std::span(table->aggregates).subspan(first)) {
     aggregate.keeps_values = true;
     aggregate.shows_order = true;
-    aggregate.kind = AggregateKind::kArrayAgg;
   }
 }
 

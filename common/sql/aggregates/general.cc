@@ -82,7 +82,7 @@ class BitwiseState final : public FoldState {
 
 void AddGeneralAggregates(AggregateTable* table) {
   using namespace oid;
-  table->Add<CountState, true>("count", {}, kInt8).kind = AggregateKind::kCountStar;
+  table->Add<CountState, true>("count", {}, kInt8);
   table->Add<CountState, false>("count", {kAny}, kInt8);
   for (const TypeOid type :
        {kInt2,  kInt4, kInt8,  kFloat4, kFloat8,    kNumeric,     kText,     kBpchar,
@@ -92,11 +92,9 @@ void AddGeneralAggregates(AggregateTable* table) {
     Aggregate& min = table->Add<ExtremeState, false>("min", {type}, type);
     min.sort_operator = "<";
     min.keeps_values = true;
-    min.kind = AggregateKind::kMin;
     Aggregate& max = table->Add<ExtremeState, true>("max", {type}, type);
     max.sort_operator = ">";
     max.keeps_values = true;
-    max.kind = AggregateKind::kMax;
   }
   table->Add<BitwiseState, '&'>("bool_and", {kBool}, kBool);
   table->Add<BitwiseState, '&'>("every", {kBool}, kBool);

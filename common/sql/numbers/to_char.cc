@@ -263,14 +263,6 @@ SqlResult<std::string> FormatFloat(double value, int digits, std::string_view fo
 
 namespace borealis::sql {
 
-SqlResult<std::string> FormatNumber(const Numeric& value, std::string_view format) {
-  return number_format::FormatExact(value, format);
-}
-
-SqlResult<std::string> FormatNumber(double value, int digits, std::string_view format) {
-  return number_format::FormatFloat(value, digits, format);
-}
-
 void RegisterNumberFormatting(RegistryBuilder* builder) {
   using namespace oid;
   for (const TypeOid type : {kInt4, kInt8, kNumeric, kFloat4, kFloat8}) {
