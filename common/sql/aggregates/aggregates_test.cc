@@ -28,7 +28,8 @@ const std::map<TypeOid, std::vector<const char*>>& AggregateSamples() {
 // Returns a state over the samples [begin, end), finished after every row if `peek` is set.
 std::unique_ptr<AggregateState> StateOver(const ResolvedAggregate& call, size_t begin, size_t end,
                                           bool peek) {
-  auto state = MakeAggregateState(*call.aggregate, {.args = call.parameter_types, .result = call.result_type});
+  auto state = MakeAggregateState(*call.aggregate,
+                                  {.args = call.parameter_types, .result = call.result_type});
   for (size_t i = begin; i < end; ++i) {
     Row args;
     for (const Type& type : call.parameter_types) {

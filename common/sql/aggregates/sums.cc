@@ -135,6 +135,7 @@ void AddSummingAggregates(AggregateTable* table) {
   }
   table->Add<FloatSumState, true>("sum", {kFloat4}, kFloat4);
   table->Add<FloatSumState, false>("sum", {kFloat8}, kFloat8);
+  table->Add<OperatorSumState, false>("sum", {kMoney}, kMoney);
   table->Add<OperatorSumState, false>("sum", {kInterval}, kInterval);
   table->Add<OperatorSumState, true>("avg", {kInterval}, kInterval);
 }

@@ -63,6 +63,8 @@ void RegisterUuidType(TypeBuilder* builder) {
 
 void RegisterUuidFunctions(RegistryBuilder* builder) {
   builder->Volatile("gen_random_uuid", {}, oid::kUuid, GenRandomUuid);
+  // In PostgreSQL this name belongs to the extension uuid-ossp. ORMs use it in column defaults.
+  builder->Volatile("uuid_generate_v4", {}, oid::kUuid, GenRandomUuid);
 }
 
 }  // namespace borealis::sql
