@@ -1,5 +1,6 @@
 // The operator for INSERT, with ON CONFLICT.
 #include <algorithm>
+#include <unordered_map>
 #include <unordered_set>
 
 #include "writer-node/executor/dml.h"
@@ -47,14 +48,11 @@ class InsertOp final : public DmlOp, public RowInserter {
  private:
   SqlStatus Run(std::vector<Row> inputs) override {
     if (node_.reads_between_writes) StatementChanges::Of(state_).HoldBackWrites();
-    if (insert_.on_conflict != planner::ConflictAction::kError) {
-      // Each row must see those before it.
-      for (const Row& input : inputs) SQL_RETURN_IF_ERROR(InsertOrResolve(input));
-      return {};
-    }
+    const bool resolves = insert_.on_conflict != planner::ConflictAction::kError;
     for (size_t from = 0; from < inputs.size(); from += kInsertBatchRows) {
-      const size_t count = std::min(kInsertBatchRows, inputs.size() - from);
-      SQL_RETURN_IF_ERROR(InsertBatch(std::span(inputs).subspan(from, count)));
+      const auto batch =
+          std::span(inputs).subspan(from, std::min(kInsertBatchRows, inputs.size() - from));
+      SQL_RETURN_IF_ERROR(resolves ? ResolveBatch(batch) : InsertBatch(batch));
     }
     return {};
   }
@@ -70,38 +68,69 @@ class InsertOp final : public DmlOp, public RowInserter {
     return row;
   }
 
-  SqlStatus InsertOrResolve(const Row& input) {
-    SQL_ASSIGN_OR_RETURN(Row row, NewRow(input));
-    SQL_ASSIGN_OR_RETURN(std::vector<UniqueKey> keys, writer_.UniqueKeysOf(row));
-    std::erase_if(keys, [this](const UniqueKey& key) {
-      const std::vector<IndexId>& arbiters = insert_.arbiters;
-      return std::find(arbiters.begin(), arbiters.end(), key.index->id) == arbiters.end();
-    });
+  // Each row must see those before it, so they are written one by one, but their keys are fetched
+  // together. A single row is locked before anything is read, to see what the lock's holder left.
+  SqlStatus ResolveBatch(std::span<const Row> inputs) {
+    std::vector<Row> rows;
+    std::vector<UniqueKey> all_keys;
+    for (const Row& input : inputs) {
+      SQL_ASSIGN_OR_RETURN(rows.emplace_back(), NewRow(input));
+      if (inputs.size() == 1) break;
+      SQL_ASSIGN_OR_RETURN(const auto keys, writer_.UniqueKeysOf(rows.back()));
+      all_keys.insert(all_keys.end(), keys.begin(), keys.end());
+    }
+    fetched_.clear();
+    SQL_RETURN_IF_ERROR(Fetch(all_keys, /*all=*/false));
+    for (size_t i = 0; i < rows.size(); ++i) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      SQL_RETURN_IF_ERROR(InsertOrResolve(std::move(rows[i]), inputs[i]));
+    }
+    return {};
+  }
+
+  // Adds the keys to fetched_. Unless `all` is set, it stops after a few MiB of values.
+  SqlStatus Fetch(const std::vector<UniqueKey>& keys, bool all) {
+    std::vector<Bytes> missing;
+    for (const UniqueKey& key : keys) {
+      if (!fetched_.contains(key.key)) missing.push_back(key.key);
+    }
+    if (missing.empty()) return {};
+    auto values = all ? state_->txn().MultiGet(missing) : state_->txn().GetSome(missing);
+    if (!values.ok()) return state_->TxnError(values.status());
+    for (size_t i = 0; i < values->size(); ++i) {
+      const std::optional<Bytes>* own = StatementChanges::Of(state_).HeldBack(missing[i]);
+      fetched_[std::move(missing[i])] = own != nullptr ? *own : std::move((*values)[i]);
+    }
+    return {};
+  }
+
+  SqlStatus InsertOrResolve(Row row, const Row& input) {
+    SQL_ASSIGN_OR_RETURN(const std::vector<UniqueKey> keys, writer_.UniqueKeysOf(row));
     txn::Txn& txn = state_->txn();
     const txn::Savepoint before_locks = txn.SetSavepoint();
-    std::vector<Bytes> bytes;
     for (const UniqueKey& key : keys) {
       // This is enough against others that insert it, and if it is there, leaves it to foreign
       // keys. Writing a new row takes UPDATE.
       SQL_RETURN_IF_ERROR(
           state_->TxnError(txn.Lock(key.key, txn::AccessKind::kNoKeyUpdate).status()));
-      bytes.push_back(key.key);
     }
-    const auto stored = txn.MultiGet(bytes);
-    if (!stored.ok()) return state_->TxnError(stored.status());
-    for (size_t i = 0; i < keys.size(); i++) {
-      const std::optional<Bytes>* own = StatementChanges::Of(state_).HeldBack(bytes[i]);
-      const std::optional<Bytes>& value = own != nullptr ? *own : (*stored)[i];
+    SQL_RETURN_IF_ERROR(Fetch(keys, /*all=*/true));
+    bool all_free = true;
+    for (const UniqueKey& key : keys) {
+      const std::optional<Bytes>& value = fetched_.at(key.key);
       if (!value.has_value()) continue;
+      all_free = false;
+      const std::vector<IndexId>& arbiters = insert_.arbiters;
+      if (std::find(arbiters.begin(), arbiters.end(), key.index->id) == arbiters.end()) continue;
       if (insert_.on_conflict == planner::ConflictAction::kNothing) {
         // Others may change and delete it: as in PostgreSQL it is not locked.
         txn.RollbackTo(before_locks);
-        return state_->CertifyReads(node_, {bytes[i]});
+        return state_->CertifyReads(node_, {key.key});
       }
-      SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(keys[i], *value));
+      SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(key, *value));
       return UpdateExisting(std::move(existing), row, input);
     }
-    return Write({{}, std::move(row)}, input);
+    return Write({{}, std::move(row)}, input, all_free);
   }
 
   // Returns the row that has a key which is taken; `value` is what is stored under that key.
@@ -144,11 +173,16 @@ class InsertOp final : public DmlOp, public RowInserter {
     Row updated = existing;
     SQL_RETURN_IF_ERROR(Assign(insert_.conflict_set, both, &updated));
     SQL_RETURN_IF_ERROR(writer_.Complete(&updated));
-    return Write({std::move(existing), std::move(updated)}, input);
+    return Write({std::move(existing), std::move(updated)}, input, false);
   }
 
-  SqlStatus Write(const RowChange& change, const Row& input) {
-    SQL_RETURN_IF_ERROR(writer_.Apply({&change, 1}));
+  SqlStatus Write(const RowChange& change, const Row& input, bool known_free) {
+    SQL_RETURN_IF_ERROR(writer_.Apply({&change, 1}, known_free));
+    for (const Row* row : {&change.before, &change.after}) {
+      if (row->empty()) continue;
+      SQL_ASSIGN_OR_RETURN(const auto outdated, writer_.UniqueKeysOf(*row));
+      for (const UniqueKey& key : outdated) fetched_.erase(key.key);
+    }
     written_keys_.insert(writer_.codec().PrimaryKey(change.after.data()));
     // In PostgreSQL an upserted row keeps the id of the transaction that locked it, which is not 0.
     const bool has_xmax = node_.returns_xmax && !change.before.empty();
@@ -159,6 +193,8 @@ class InsertOp final : public DmlOp, public RowInserter {
 
   const planner::Insert& insert_;
   size_t failed_at_ = 0;
+  // What is under the unique keys of the current batch, as the statement has left them so far.
+  std::unordered_map<Bytes, std::optional<Bytes>> fetched_;
   // Of the rows that ON CONFLICT inserted or updated: DO UPDATE may not change one again.
   std::unordered_set<Bytes> written_keys_;
 };

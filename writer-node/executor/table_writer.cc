@@ -231,7 +231,7 @@ ChangeEvents& TableWriter::events() {
   return *events_;
 }
 
-SqlStatus TableWriter::Apply(std::span<const RowChange> changes) {
+SqlStatus TableWriter::Apply(std::span<const RowChange> changes, bool known_free) {
   std::vector<Step> steps;
   steps.reserve(changes.size());
   for (current_ = 0; current_ < changes.size(); ++current_) {
@@ -240,7 +240,7 @@ SqlStatus TableWriter::Apply(std::span<const RowChange> changes) {
     SQL_RETURN_IF_ERROR(RemoveOldKeys(step));
     steps.push_back(std::move(step));
   }
-  SQL_RETURN_IF_ERROR(RequireFree(changes, steps));
+  if (!known_free) SQL_RETURN_IF_ERROR(RequireFree(changes, steps));
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_RETURN_IF_ERROR(WriteNewKeys(changes[current_], &steps[current_]));

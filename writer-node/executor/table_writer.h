@@ -44,8 +44,8 @@ class TableWriter {
 
   // Locks, checks uniqueness, writes, and leaves foreign keys and deferrable constraints to
   // StatementChanges::Finish(). A key that one of the rows gives up is free for another. New rows
-  // must be complete.
-  SqlStatus Apply(std::span<const RowChange> changes);
+  // must be complete. `known_free`: the caller has locked and looked up all their unique keys.
+  SqlStatus Apply(std::span<const RowChange> changes, bool known_free = false);
   // Returns the position of the change that Apply() failed at.
   size_t failed_at() const { return current_; }
 
