@@ -3,8 +3,19 @@
 
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_modify.h"
+#include "writer-node/binder/view_target.h"
 
 namespace borealis::binder {
+
+namespace {
+
+ExprPtr TargetDefault(Binder& binder, const BoundModify& modify, size_t position) {
+  const catalog::ColumnDescriptor* of_view =
+      modify.view == nullptr ? nullptr : modify.view->DefaultFor(position);
+  return binder.ColumnDefault(of_view != nullptr ? *of_view : modify.table->columns[position]);
+}
+
+}  // namespace
 
 size_t TargetPosition(const catalog::TableDescriptor& table, const parser::TargetColumn& target) {
   const catalog::ColumnDescriptor* column = table.FindColumn(target.name);
@@ -25,10 +36,12 @@ void RowAssigner::Assign(const parser::TargetColumn& target, const parser::Expr&
 
 void RowAssigner::Assign(const parser::TargetColumn& target, ExprPtr value, int location,
                          Scope* scope, Clause clause) {
-  const size_t position = TargetPosition(table_, target);
-  const catalog::ColumnDescriptor& column = table_.columns[position];
+  const size_t named = TargetPosition(NamedTarget(modify_), target);
+  const size_t position =
+      modify_.view == nullptr ? named : modify_.view->TablePosition(named, inserts_);
+  const catalog::ColumnDescriptor& column = modify_.table->columns[position];
   const bool partial = !target.path.empty();
-  assigned_.insert(column.id);
+  assigned_.insert(named);
   const auto [slot, first] = values_.try_emplace(position);
   if (!first && !(partial && slot->second.partial)) {
     Fail("42601", "multiple assignments to same column \"" + column.name + "\"");
@@ -46,17 +59,16 @@ void RowAssigner::Assign(const parser::TargetColumn& target, ExprPtr value, int 
     if (value != nullptr) {
       Check(sql::CoerceForColumn(std::move(value), column.type(), column.name), location);
     }
-    if (column.generated_sql.empty()) result = binder_.ColumnDefault(column);
+    if (column.generated_sql.empty()) result = TargetDefault(binder_, modify_, position);
     return;
   }
   if (!partial) {
     result = Check(sql::CoerceForColumn(std::move(value), column.type(), column.name), location);
   } else {
     if (first) {
-      result =
-          old_columns_ == nullptr
-              ? sql::MakeNull(column.type())
-              : sql::MakeColumn(static_cast<uint32_t>((*old_columns_)[position].id), column.type());
+      result = inserts_ ? sql::MakeNull(column.type())
+                        : sql::MakeColumn(static_cast<uint32_t>(modify_.old_columns[position].id),
+                                          column.type());
     }
     result = BindAssignment(binder_, std::move(result), column.name, target.path, std::move(value),
                             scope, clause, target.location);
@@ -71,7 +83,7 @@ void RowAssigner::CheckWritable(const catalog::ColumnDescriptor& column) const {
   const std::string detail = "Column " + name +
                              (generated ? " is a generated column."
                                         : " is an identity column defined as GENERATED ALWAYS.");
-  if (old_columns_ != nullptr) {
+  if (!inserts_) {
     Fail("428C9", "column " + name + " can only be updated to DEFAULT", -1, "", detail);
   }
   Fail("428C9", "cannot insert a non-DEFAULT value into column " + name, -1,
@@ -88,19 +100,23 @@ std::vector<std::pair<size_t, ExprPtr>> RowAssigner::TakeRow() {
 }
 
 void RowAssigner::RequirePrivilege() {
-  binder_.statement()->privileges.push_back({table_.oid,
-                                             binder_.check_as_,
-                                             old_columns_ == nullptr ? kNeedsInsert : kNeedsUpdate,
-                                             {assigned_.begin(), assigned_.end()}});
+  const uint32_t privilege = inserts_ ? kNeedsInsert : kNeedsUpdate;
+  if (modify_.view != nullptr) {
+    return modify_.view->RequirePrivilege(privilege, {assigned_.begin(), assigned_.end()});
+  }
+  RequiredPrivilege needed{modify_.table->oid, binder_.check_as_, privilege};
+  for (const size_t i : assigned_) needed.columns.push_back(modify_.table->columns[i].id);
+  binder_.statement()->privileges.push_back(std::move(needed));
 }
 
-void AddDefaults(Binder& binder, const catalog::TableDescriptor& table, BoundAssignments* set) {
+void AddDefaults(Binder& binder, const BoundModify& modify, BoundAssignments* set) {
+  const catalog::TableDescriptor& table = *modify.table;
   std::vector<bool> assigned(table.columns.size());
   for (const auto& [position, value] : set->columns) assigned[position] = true;
   for (size_t i = 0; i < table.columns.size(); ++i) {
     const catalog::ColumnDescriptor& column = table.columns[i];
     if (assigned[i] || column.hidden || !column.generated_sql.empty()) continue;
-    set->columns.emplace_back(i, binder.ColumnDefault(column));
+    set->columns.emplace_back(i, TargetDefault(binder, modify, i));
   }
   // Values are computed in the order of the columns, which shows where two use one sequence.
   std::sort(set->columns.begin(), set->columns.end(),
@@ -110,7 +126,7 @@ void AddDefaults(Binder& binder, const catalog::TableDescriptor& table, BoundAss
 BoundAssignments BindAssignments(Binder& binder, const BoundModify& modify,
                                  const std::vector<parser::Assignment>& list, Scope* scope) {
   BoundAssignments out;
-  RowAssigner assigner(binder, *modify.table, modify.old_columns);
+  RowAssigner assigner(binder, modify);
   for (const parser::Assignment& assignment : list) {
     if (!assignment.from_subselect) {
       assigner.Assign(assignment.columns[0], *assignment.value, scope, Clause::kSet);

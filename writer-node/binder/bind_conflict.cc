@@ -6,6 +6,7 @@
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/implication.h"
 #include "writer-node/binder/table_rules.h"
+#include "writer-node/binder/view_target.h"
 
 namespace borealis::binder {
 namespace {
@@ -24,9 +25,10 @@ struct ConflictTarget {
 ConflictTarget BindConflictTarget(Binder& binder, const parser::OnConflict& conflict,
                                   const BoundModify& insert) {
   Scope scope(nullptr);
-  const std::vector<BoundColumn> columns = AddTargetRow(binder, insert, insert.alias, &scope);
+  const std::vector<BoundColumn> columns = AddTargetRow(binder, insert, &scope);
   RequiredPrivilege reads{insert.table->oid, binder.check_as_, kNeedsSelect};
   const auto by_position = [&](ExprPtr expr) {
+    if (insert.view != nullptr) insert.view->Substitute(&expr);
     sql::Rewrite(&expr, [&](ExprPtr* e) {
       if ((*e)->kind != sql::ExprKind::kColumn) return;
       (*e)->slot -= static_cast<uint32_t>(columns[0].id);
@@ -48,7 +50,7 @@ ConflictTarget BindConflictTarget(Binder& binder, const parser::OnConflict& conf
     out.predicate =
         by_position(binder.BindPredicate(*conflict.target_where, &scope, Clause::kIndexPredicate));
   }
-  binder.statement()->privileges.push_back(std::move(reads));
+  if (insert.view == nullptr) binder.statement()->privileges.push_back(std::move(reads));
   return out;
 }
 
@@ -134,8 +136,8 @@ void BindConflictClause(Binder& binder, const parser::OnConflict& conflict, Scop
   if (!conflict.keys.empty()) target = BindConflictTarget(binder, conflict, *out);
   if (update) {
     Scope scope(outer);
-    out->old_columns = AddTargetRow(binder, *out, out->alias, &scope);
-    out->excluded_columns = AddTargetRow(binder, *out, "excluded", &scope);
+    out->old_columns = AddTargetRow(binder, *out, &scope);
+    out->excluded_columns = AddTargetRow(binder, *out, &scope, /*proposed=*/true);
     out->conflict_set = BindAssignments(binder, *out, conflict.set, &scope);
     if (conflict.where != nullptr) {
       out->conflict_where = binder.BindPredicate(*conflict.where, &scope, Clause::kWhere);

@@ -79,7 +79,7 @@ void BindCopyFilter(Binder& binder, const parser::Expr& where, BoundModify* inse
 void BindCopyInsert(Binder& binder, const parser::CopyStmt& copy, BoundCopyStmt* out) {
   auto insert = BindTarget(binder, ModifyKind::kInsert, *copy.table, "");
   const catalog::TableDescriptor& table = *insert->table;
-  RowAssigner assigner(binder, table, parser::Overriding::kSystem);
+  RowAssigner assigner(binder, *insert, parser::Overriding::kSystem);
   for (const std::string& name : out->options.columns) {
     const parser::TargetColumn target{name};
     out->field_types.push_back(table.columns[TargetPosition(table, target)].type());
@@ -92,7 +92,7 @@ void BindCopyInsert(Binder& binder, const parser::CopyStmt& copy, BoundCopyStmt*
   }
   insert->set.columns = assigner.TakeRow();
   assigner.RequirePrivilege();
-  AddDefaults(binder, table, &insert->set);
+  AddDefaults(binder, *insert, &insert->set);
   insert->rules = BindRules(binder, insert->table, false, false);
   if (copy.where != nullptr) BindCopyFilter(binder, *copy.where, insert.get());
   binder.statement()->modify = std::move(insert);

@@ -1,7 +1,11 @@
 // Binds UPDATE and DELETE, and what all statements that change rows share.
+#include <set>
+#include <utility>
+
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_rules.h"
+#include "writer-node/binder/view_target.h"
 
 namespace borealis::binder {
 namespace {
@@ -20,15 +24,21 @@ void CheckTargetKind(const catalog::TableDescriptor& table, ModifyKind kind, int
          std::string("This operation is not supported for ") +
              (table.is_view() ? "views." : "materialized views."));
   }
-  if (table.is_view()) Unsupported("changing rows through a view", location);
+  if (!table.is_view()) Fail("42809", "cannot change materialized view " + name);
 }
 
 // Binds the target and the other FROM items of an UPDATE or DELETE, and its WHERE.
 void BindTargetRows(Binder& binder, const parser::ModifyStmt& statement,
                     const std::vector<parser::FromPtr>& from, const parser::Expr* where,
                     Scope* scope, BoundModify* out) {
-  out->from.push_back(binder.TableFrom(out->table, statement.alias, scope, nullptr));
-  out->old_columns = out->from[0]->columns;
+  if (out->view == nullptr) {
+    out->from.push_back(binder.TableFrom(out->table, statement.alias, scope, nullptr));
+    out->old_columns = out->from[0]->columns;
+  } else {
+    out->from.push_back(out->view->TakeTable());
+    AddTargetRow(binder, *out, scope);
+  }
+  const std::vector<ScopeColumn> own = scope->unqualified;
   binder.BindFromList(from, scope, nullptr, &out->from);
   std::set<int> used;
   for (size_t i = 1; i < out->from.size(); ++i) {
@@ -36,7 +46,7 @@ void BindTargetRows(Binder& binder, const parser::ModifyStmt& statement,
       if (*e != nullptr) CollectColumns(*binder.statement(), **e, &used);
     });
   }
-  for (const BoundColumn& column : out->old_columns) {
+  for (const ScopeColumn& column : own) {
     if (!used.contains(column.id)) continue;
     Fail("42P10", "invalid reference to FROM-clause entry for table \"" + out->alias + "\"");
   }
@@ -53,7 +63,7 @@ std::unique_ptr<BoundModify> BindUpdateStmt(Binder& binder, const parser::Update
   if (update.returning.empty()) return out;
   // RETURNING sees the new row in place of the old one.
   Scope returning(outer);
-  out->new_columns = AddTargetRow(binder, *out, out->alias, &returning);
+  out->new_columns = AddTargetRow(binder, *out, &returning);
   returning.relations.insert(returning.relations.end(), scope.relations.begin() + 1,
                              scope.relations.end());
   const auto own = static_cast<ptrdiff_t>(returning.unqualified.size());
@@ -68,7 +78,11 @@ std::unique_ptr<BoundModify> BindDeleteStmt(Binder& binder, const parser::Delete
   auto out = BindTarget(binder, ModifyKind::kDelete, remove.table, remove.alias);
   Scope scope(outer);
   BindTargetRows(binder, remove, remove.from, remove.where.get(), &scope, out.get());
-  binder.statement()->privileges.push_back({out->table->oid, binder.check_as_, kNeedsDelete});
+  if (out->view != nullptr) {
+    out->view->RequirePrivilege(kNeedsDelete, {});
+  } else {
+    binder.statement()->privileges.push_back({out->table->oid, binder.check_as_, kNeedsDelete});
+  }
   out->rules = BindRules(binder, out->table, false, true);
   out->returning = BindReturningList(binder, remove.returning, &scope);
   return out;
@@ -91,28 +105,18 @@ void SetReturnedOrigin(const Scope& scope, OutputColumn* output) {
 std::unique_ptr<BoundModify> BindModify(Binder& binder, const parser::Statement& statement,
                                         Scope* outer) {
   Scope* scope = binder.BindWith(static_cast<const parser::ModifyStmt&>(statement).with, outer);
+  std::unique_ptr<BoundModify> out;
   if (statement.kind == parser::StatementKind::kInsert) {
-    return BindInsertStmt(binder, static_cast<const parser::InsertStmt&>(statement), scope);
+    out = BindInsertStmt(binder, static_cast<const parser::InsertStmt&>(statement), scope);
+  } else if (statement.kind == parser::StatementKind::kUpdate) {
+    out = BindUpdateStmt(binder, static_cast<const parser::UpdateStmt&>(statement), scope);
+  } else if (statement.kind == parser::StatementKind::kDelete) {
+    out = BindDeleteStmt(binder, static_cast<const parser::DeleteStmt&>(statement), scope);
+  } else {
+    out = BindMergeStmt(binder, static_cast<const parser::MergeStmt&>(statement), scope);
   }
-  if (statement.kind == parser::StatementKind::kUpdate) {
-    return BindUpdateStmt(binder, static_cast<const parser::UpdateStmt&>(statement), scope);
-  }
-  if (statement.kind == parser::StatementKind::kDelete) {
-    return BindDeleteStmt(binder, static_cast<const parser::DeleteStmt&>(statement), scope);
-  }
-  return BindMergeStmt(binder, static_cast<const parser::MergeStmt&>(statement), scope);
-}
-
-void Binder::BindInsert(const parser::InsertStmt& statement) {
-  out_->modify = BindModify(*this, statement, nullptr);
-}
-
-void Binder::BindUpdate(const parser::UpdateStmt& statement) {
-  out_->modify = BindModify(*this, statement, nullptr);
-}
-
-void Binder::BindDelete(const parser::DeleteStmt& statement) {
-  out_->modify = BindModify(*this, statement, nullptr);
+  if (out->view != nullptr) std::exchange(out->view, nullptr)->Finish(out.get());
+  return out;
 }
 
 std::unique_ptr<BoundModify> BindTarget(Binder& binder, ModifyKind kind,
@@ -124,14 +128,27 @@ std::unique_ptr<BoundModify> BindTarget(Binder& binder, ModifyKind kind,
   out->alias = alias.empty() ? name.name : alias;
   CheckTargetKind(*out->table, kind, name.location);
   binder.NoteTable(out->table);
+  if (out->table->is_view())
+    out->view = std::make_shared<ViewTarget>(binder, out->table, out.get());
   binder.statement()->changed = out->table->id;
   binder.statement()->inbound = binder.catalog_.ForeignKeysTo(out->table->id);
   return out;
 }
 
-std::vector<BoundColumn> AddTargetRow(Binder& binder, const BoundModify& modify,
-                                      const std::string& alias, Scope* scope) {
-  std::vector<BoundColumn> columns = binder.NewRow(*modify.table, alias);
+const catalog::TableDescriptor& NamedTarget(const BoundModify& modify) {
+  return modify.view != nullptr ? *modify.view->view() : *modify.table;
+}
+
+std::vector<BoundColumn> AddTargetRow(Binder& binder, const BoundModify& modify, Scope* scope,
+                                      bool proposed) {
+  const std::string alias = proposed ? "excluded" : modify.alias;
+  std::vector<BoundColumn> columns = modify.view != nullptr && !proposed
+                                         ? modify.old_columns
+                                         : binder.NewRow(*modify.table, alias);
+  if (modify.view != nullptr) {
+    modify.view->AddRow(alias, columns, scope);
+    return columns;
+  }
   binder.AddRowRelation(modify.table, alias, columns, scope, true);
   RelationRead& read = binder.reads_.emplace_back();
   read.table = modify.table;
@@ -201,6 +218,7 @@ void ForEachExpr(BoundModify* modify, const std::function<void(ExprPtr*)>& fn) {
     visit(when.condition);
     visit_all(when.set);
   }
+  for (auto& [view, condition] : modify->view_checks) visit(condition);
   visit_all(modify->conflict_set);
   visit(modify->conflict_where);
   for (OutputColumn& output : modify->returning) visit(output.expr);

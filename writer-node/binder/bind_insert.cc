@@ -1,5 +1,8 @@
 // Binds INSERT.
+#include <algorithm>
+
 #include "writer-node/binder/bind_modify.h"
+#include "writer-node/binder/bind_query.h"
 #include "writer-node/binder/bind_rules.h"
 
 namespace borealis::binder {
@@ -37,10 +40,11 @@ class InsertTargets {
   }
 
   std::vector<std::pair<size_t, ExprPtr>> BindRow(const std::vector<parser::ExprPtr>& values,
-                                                  RowAssigner* assigner, Scope* scope) const {
+                                                  RowAssigner* assigner, Scope* scope,
+                                                  Clause clause = Clause::kValues) const {
     CheckWidth(values.size(), [&values](size_t i) { return values[i]->location; });
     for (size_t i = 0; i < values.size(); ++i) {
-      assigner->Assign(list()[i], *values[i], scope, Clause::kValues);
+      assigner->Assign(list()[i], *values[i], scope, clause);
     }
     return assigner->TakeRow();
   }
@@ -67,8 +71,8 @@ bool IsValuesList(const parser::SelectStmt& source) {
 void BindValuesList(Binder& binder, const parser::InsertStmt& insert, Scope* scope,
                     BoundModify* out) {
   const auto& rows = insert.source->values;
-  const InsertTargets targets(*out->table, insert.columns);
-  RowAssigner assigner(binder, *out->table, insert.overriding);
+  const InsertTargets targets(NamedTarget(*out), insert.columns);
+  RowAssigner assigner(binder, *out, insert.overriding);
   out->source = std::make_unique<Query>();
   std::vector<size_t> positions;
   for (const auto& row : rows) {
@@ -93,6 +97,32 @@ void BindValuesList(Binder& binder, const parser::InsertStmt& insert, Scope* sco
   assigner.RequirePrivilege();
 }
 
+bool CallsSetFunction(const parser::ExprPtr& value) {
+  return value->kind == parser::ExprKind::kFunction &&
+         sql::IsTableFunction(static_cast<const parser::FunctionCall&>(*value).name.back());
+}
+
+// A single row of VALUES may call set-returning functions, and then is a select list.
+void BindExpandingRow(Binder& binder, const parser::InsertStmt& insert, Scope* scope,
+                      BoundModify* out) {
+  out->source = std::make_unique<Query>();
+  Query* query = scope->query = out->source.get();
+  RowAssigner assigner(binder, *out, insert.overriding);
+  const InsertTargets targets(NamedTarget(*out), insert.columns);
+  for (auto& [position, value] :
+       targets.BindRow(insert.source->values[0], &assigner, scope, Clause::kSelect)) {
+    const std::string& name = out->table->columns[position].name;
+    const sql::Type type = value->type;
+    out->set.columns.emplace_back(position, AddSourceColumn(binder, name, type, out));
+    query->outputs.push_back({std::move(value), name, type});
+  }
+  if (!query->aggregates.empty()) FailInClause("42803", "aggregate functions", Clause::kValues, -1);
+  if (!query->windows.empty()) FailInClause("42P20", "window functions", Clause::kValues, -1);
+  query->visible = query->outputs.size();
+  PlaceSetCalls(binder, query);
+  assigner.RequirePrivilege();
+}
+
 // Gives a literal or parameter that the query returns without a type that of its column.
 void TypeUnknownOutput(Binder& binder, Query* query, size_t at, sql::Type type) {
   type.typmod = -1;
@@ -111,7 +141,7 @@ void TypeUnknownOutput(Binder& binder, Query* query, size_t at, sql::Type type) 
 
 void BindSourceQuery(Binder& binder, const parser::InsertStmt& insert, Scope* scope,
                      BoundModify* out) {
-  const catalog::TableDescriptor& table = *out->table;
+  const catalog::TableDescriptor& table = NamedTarget(*out);
   const InsertTargets targets(table, insert.columns);
   out->source = binder.BindSelect(*insert.source, scope, true);
   Query* query = out->source.get();
@@ -119,7 +149,7 @@ void BindSourceQuery(Binder& binder, const parser::InsertStmt& insert, Scope* sc
     return query->outputs[i].expr == nullptr ? -1 : query->outputs[i].expr->location;
   };
   targets.CheckWidth(query->visible, location_of);
-  RowAssigner assigner(binder, table, insert.overriding);
+  RowAssigner assigner(binder, *out, insert.overriding);
   for (size_t i = 0; i < query->visible; ++i) {
     const parser::TargetColumn& target = targets.list()[i];
     if (query->outputs[i].type.oid == sql::oid::kUnknown) {
@@ -141,34 +171,35 @@ void BindSourceQuery(Binder& binder, const parser::InsertStmt& insert, Scope* sc
 
 }  // namespace
 
-BoundAssignments BindInsertedRow(Binder& binder, const catalog::TableDescriptor& table,
+BoundAssignments BindInsertedRow(Binder& binder, const BoundModify& modify,
                                  const std::vector<parser::TargetColumn>& columns,
                                  const std::vector<parser::ExprPtr>& values,
                                  parser::Overriding overriding, Scope* scope) {
-  RowAssigner assigner(binder, table, overriding);
+  RowAssigner assigner(binder, modify, overriding);
   BoundAssignments out;
-  out.columns = InsertTargets(table, columns).BindRow(values, &assigner, scope);
+  out.columns = InsertTargets(NamedTarget(modify), columns).BindRow(values, &assigner, scope);
   assigner.RequirePrivilege();
-  AddDefaults(binder, table, &out);
+  AddDefaults(binder, modify, &out);
   return out;
 }
 
 std::unique_ptr<BoundModify> BindInsertStmt(Binder& binder, const parser::InsertStmt& insert,
                                             Scope* outer) {
   auto out = BindTarget(binder, ModifyKind::kInsert, insert.table, insert.alias);
-  const catalog::TableDescriptor& table = *out->table;
   Scope values(outer);
   if (insert.source == nullptr) {
-    out->set = BindInsertedRow(binder, table, insert.columns, {}, insert.overriding, &values);
+    out->set = BindInsertedRow(binder, *out, insert.columns, {}, insert.overriding, &values);
   } else if (!IsValuesList(*insert.source)) {
     BindSourceQuery(binder, insert, outer, out.get());
-  } else if (insert.source->values.size() == 1) {
-    out->set = BindInsertedRow(binder, table, insert.columns, insert.source->values[0],
-                               insert.overriding, &values);
-  } else {
+  } else if (insert.source->values.size() > 1) {
     BindValuesList(binder, insert, &values, out.get());
+  } else if (std::ranges::any_of(insert.source->values[0], CallsSetFunction)) {
+    BindExpandingRow(binder, insert, &values, out.get());
+  } else {
+    out->set = BindInsertedRow(binder, *out, insert.columns, insert.source->values[0],
+                               insert.overriding, &values);
   }
-  if (out->source != nullptr) AddDefaults(binder, table, &out->set);
+  if (out->source != nullptr) AddDefaults(binder, *out, &out->set);
   const bool updates =
       insert.on_conflict && insert.on_conflict->action == parser::ConflictAction::kUpdate;
   out->rules = BindRules(binder, out->table, updates, false);
@@ -180,7 +211,7 @@ std::unique_ptr<BoundModify> BindInsertStmt(Binder& binder, const parser::Insert
   out->xmax = binder.NewColumn(nullptr, "xmax");
   system.unqualified.push_back({"xmax", out->xmax, {sql::oid::kXid, -1}});
   Scope returning(&system);
-  out->new_columns = AddTargetRow(binder, *out, out->alias, &returning);
+  out->new_columns = AddTargetRow(binder, *out, &returning);
   out->returning = BindReturningList(binder, insert.returning, &returning);
   return out;
 }

@@ -30,8 +30,7 @@ BoundMergeWhen BindWhen(Binder& binder, const BoundModify& merge, const parser::
   }
   switch (when.action) {
     case parser::MergeAction::kInsert:
-      out.set =
-          BindInsertedRow(binder, *merge.table, when.columns, when.values, when.overriding, scope);
+      out.set = BindInsertedRow(binder, merge, when.columns, when.values, when.overriding, scope);
       break;
     case parser::MergeAction::kUpdate:
       out.set = BindAssignments(binder, merge, when.set, scope);

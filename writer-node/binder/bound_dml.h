@@ -14,6 +14,7 @@
 namespace borealis::binder {
 
 struct TableRules;  // table_rules.h
+class ViewTarget;   // view_target.h
 
 enum class ModifyKind : uint8_t { kInsert, kUpdate, kDelete, kMerge };
 enum class ConflictAction : uint8_t { kError, kNothing, kUpdate };
@@ -37,6 +38,7 @@ struct BoundModify {
   ModifyKind kind = ModifyKind::kInsert;
   catalog::TablePtr table;
   std::string alias;
+  std::shared_ptr<ViewTarget> view;  // while it is bound, if the statement names a view
   std::shared_ptr<const std::map<TableId, TableRules>> rules;
 
   // INSERT. Without `source` there is one row of no columns, or COPY supplies the rows.
@@ -50,6 +52,8 @@ struct BoundModify {
   std::vector<BoundColumn> new_columns;  // and after it
   BoundAssignments set;                  // INSERT and UPDATE
   std::vector<BoundMergeWhen> whens;
+  // WITH CHECK OPTION: the name of a view, and its condition over new_columns.
+  std::vector<std::pair<std::string, ExprPtr>> view_checks;
 
   ConflictAction on_conflict = ConflictAction::kError;
   std::vector<IndexId> arbiters;
@@ -61,12 +65,6 @@ struct BoundModify {
   std::vector<OutputColumn> returning;
   int xmax = -1;
 };
-
-// Unused; Statement and Binder still name them.
-struct BoundCheck {};
-struct BoundInsert {};
-struct BoundUpdate {};
-struct BoundDelete {};
 
 // Calls `fn` for each expression of the statement, as ForEachExpr() does for a query.
 void ForEachExpr(BoundModify* modify, const std::function<void(ExprPtr*)>& fn);

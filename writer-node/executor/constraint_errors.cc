@@ -74,6 +74,13 @@ SqlStatus CheckViolation(const ExecState& state, const catalog::TableDescriptor&
   return error;
 }
 
+SqlStatus CheckOptionViolation(const ExecState& state, const catalog::TableDescriptor& table,
+                               const std::string& view, const Row& row) {
+  SqlStatus error("44000", "new row violates check option for view \"" + view + "\"");
+  AddFailingRow(state, table, row, &error);
+  return error;
+}
+
 SqlStatus UniqueViolation(const ExecState& state, const catalog::TableDescriptor& table,
                           const catalog::IndexDescriptor& index, const Row& values) {
   SqlStatus error = ConstraintError(

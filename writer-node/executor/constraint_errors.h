@@ -21,6 +21,8 @@ SqlStatus NotNullViolation(const ExecState& state, const catalog::TableDescripto
                            size_t column, const Row& row);
 SqlStatus CheckViolation(const ExecState& state, const catalog::TableDescriptor& table,
                          const std::string& constraint, const Row& row);
+SqlStatus CheckOptionViolation(const ExecState& state, const catalog::TableDescriptor& table,
+                               const std::string& view, const Row& row);
 // `values` are those of the index's columns.
 SqlStatus UniqueViolation(const ExecState& state, const catalog::TableDescriptor& table,
                           const catalog::IndexDescriptor& index, const Row& values);

@@ -1,5 +1,7 @@
 #include "writer-node/executor/dml.h"
 
+#include "writer-node/executor/constraint_errors.h"
+
 namespace borealis::executor {
 
 DmlOp::DmlOp(ExecState* state, const planner::DmlNode& node)
@@ -50,6 +52,15 @@ SqlStatus DmlOp::Assign(const planner::Assignments& set, const Row& input, Row* 
   const Datum* from = set.records.empty() ? input.data() : extended.data();
   for (const auto& [position, expr] : set.columns) {
     SQL_RETURN_IF_ERROR(sql::EvalInto(*expr, state_->eval, from, &(*row)[position]));
+  }
+  return {};
+}
+
+SqlStatus DmlOp::Complete(Row* row) {
+  SQL_RETURN_IF_ERROR(writer_.Complete(row));
+  for (const auto& [view, condition] : node_.view_checks) {
+    SQL_ASSIGN_OR_RETURN(const bool shown, state_->Passes(condition, *row));
+    if (!shown) return CheckOptionViolation(*state_, table(), view, *row);
   }
   return {};
 }

@@ -28,6 +28,8 @@ class DmlOp : public Operator {
   bool ChangedByOtherPart(const Bytes& key) const;
   // Computes the assigned columns of `row` from `input`.
   SqlStatus Assign(const planner::Assignments& set, const Row& input, Row* row);
+  // Completes a new row as TableWriter does, and checks that the views it goes through show it.
+  SqlStatus Complete(Row* row);
   // Counts a changed row, and keeps what RETURNING says of it. `xmax` is that of an upserted row.
   SqlStatus Return(const Row& row, const Row& input, uint32_t xmax = 0);
 

@@ -64,7 +64,7 @@ class InsertOp final : public DmlOp, public RowInserter {
     SQL_RETURN_IF_ERROR(Assign(insert_.set, input, &row));
     SQL_ASSIGN_OR_RETURN(const bool wanted, state_->Passes(insert_.filter, row));
     if (!wanted) return Row();
-    SQL_RETURN_IF_ERROR(writer_.Complete(&row));
+    SQL_RETURN_IF_ERROR(Complete(&row));
     return row;
   }
 
@@ -172,7 +172,7 @@ class InsertOp final : public DmlOp, public RowInserter {
     if (!passes) return {};
     Row updated = existing;
     SQL_RETURN_IF_ERROR(Assign(insert_.conflict_set, both, &updated));
-    SQL_RETURN_IF_ERROR(writer_.Complete(&updated));
+    SQL_RETURN_IF_ERROR(Complete(&updated));
     return Write({std::move(existing), std::move(updated)}, input, false);
   }
 

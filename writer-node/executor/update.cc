@@ -25,7 +25,7 @@ class UpdateOrDeleteOp final : public DmlOp {
       if (set_ != nullptr) {
         change.after = change.before;
         SQL_RETURN_IF_ERROR(Assign(*set_, input, &change.after));
-        SQL_RETURN_IF_ERROR(writer_.Complete(&change.after));
+        SQL_RETURN_IF_ERROR(Complete(&change.after));
         SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(change.after)));
       }
       SQL_RETURN_IF_ERROR(Return(set_ != nullptr ? change.after : change.before, input));
@@ -65,7 +65,7 @@ class MergeOp final : public DmlOp {
       if (when->action != parser::MergeAction::kDelete) {
         change.after = matched ? change.before : Row(table().columns.size());
         SQL_RETURN_IF_ERROR(Assign(when->set, input, &change.after));
-        SQL_RETURN_IF_ERROR(writer_.Complete(&change.after));
+        SQL_RETURN_IF_ERROR(Complete(&change.after));
         SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(change.after)));
       }
       SQL_RETURN_IF_ERROR(Return(change.after, input));

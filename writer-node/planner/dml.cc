@@ -100,6 +100,9 @@ PlanPtr PlanModify(Planner& planner, const binder::BoundModify& modify) {
     const auto at = std::find(source.ids.begin(), source.ids.end(), modify.old_columns[i].id);
     node->old_slots.push_back(static_cast<size_t>(at - source.ids.begin()));
   }
+  for (const auto& [view, condition] : modify.view_checks) {
+    node->view_checks.emplace_back(view, planner.Lower(*condition, IdsOf(modify.new_columns)));
+  }
   const bool deletes = modify.kind == binder::ModifyKind::kDelete;
   std::vector<int> ids =
       JoinedIds(IdsOf(deletes ? modify.old_columns : modify.new_columns), source.ids);
@@ -129,7 +132,7 @@ CommandKind CommandOf(const binder::BoundModify& modify) {
     case binder::ModifyKind::kMerge:
       break;
   }
-  return static_cast<CommandKind>(4);
+  return CommandKind::kMerge;
 }
 
 }  // namespace borealis::planner

@@ -16,8 +16,6 @@ struct TableRules;
 
 namespace borealis::planner {
 
-struct CheckConstraint {};  // unused; Planner still names it
-
 // The new values of a row. `records` are computed over an input row and appended to it; `columns`
 // (column position := value) are computed over the result.
 struct Assignments {
@@ -36,6 +34,8 @@ struct DmlNode : UnaryNode {
   std::shared_ptr<const std::map<TableId, binder::TableRules>> rules;
   std::vector<size_t> old_slots;   // where the child's row has the target's columns
   std::vector<ExprPtr> returning;  // empty: none (columns is empty then)
+  // WITH CHECK OPTION: the name of a view, and its condition over the new row.
+  std::vector<std::pair<std::string, ExprPtr>> view_checks;
   bool returns_xmax = false;
   // Sub-selects run between the writes, which must be held back for them not to be seen.
   bool reads_between_writes = false;
@@ -73,7 +73,7 @@ struct MergeWhen {
 // The child joins source and target; the target's columns are null where nothing matched. For each
 // of its rows the first clause that applies is carried out.
 struct Merge final : DmlNode {
-  Merge() : DmlNode(static_cast<NodeKind>(22)) {}
+  Merge() : DmlNode(NodeKind::kMerge) {}
   std::vector<MergeWhen> whens;
 };
 

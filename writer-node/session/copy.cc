@@ -113,9 +113,9 @@ sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query
     SQL_RETURN_IF_ERROR(RecordCatalogRead());
     return bound.status();
   }
-  if (bound->options.encoding == nullptr)
-    bound->options.encoding = sql::FindEncoding(ClientEncoding());
+  if (bound->options.encoding == nullptr) bound->options.encoding = &settings_.client_encoding();
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound->statement)));
+  SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *catalog));
   SQL_RETURN_IF_ERROR(CheckReadOnly(*plan));
   CopyTransfer transfer(*this, connection_, std::move(plan),
                         MakeExecContext(catalog, nullptr, false));
