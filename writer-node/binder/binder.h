@@ -34,8 +34,8 @@ struct BindOptions {
   std::string temp_schema = {};
 };
 
-// SELECT, VALUES, INSERT, UPDATE, DELETE. Parameters that nothing gives a type get text.
-// Requires: statement.kind is one of those four.
+// SELECT, VALUES, INSERT, UPDATE, DELETE, MERGE. Parameters that nothing gives a type get text.
+// Requires: statement.kind is one of those.
 sql::SqlResult<std::unique_ptr<Statement>> Bind(const parser::Statement& statement,
                                                 const BindOptions& options);
 
@@ -43,11 +43,6 @@ sql::SqlResult<std::unique_ptr<Statement>> Bind(const parser::Statement& stateme
 std::optional<uint32_t> FindNamedObject(const catalog::CatalogSnapshot& catalog,
                                         const std::vector<std::string>& search_path,
                                         sql::TypeOid type, std::string_view text);
-
-// "COPY t (columns) FROM STDIN" as INSERT INTO t (columns) VALUES ($1, $2, ...), whose parameters
-// have their columns' types (statement->param_types; typmods in BoundCopy::column_types): run it
-// for each line with the fields as parameters. "COPY t TO" and "COPY (query) TO" as a query.
-sql::SqlResult<BoundCopy> BindCopy(const parser::CopyStmt& statement, const BindOptions& options);
 
 // CREATE TABLE and its like: checked against the catalog as far as names and types go.
 // 0A000 for what is not supported; XX000 when `statement` is no DDL.

@@ -11,8 +11,7 @@ namespace {
 std::string Describe(const std::vector<OutputColumn>& outputs, size_t visible) {
   std::string out;
   for (size_t i = 0; i < visible && i < outputs.size(); ++i) {
-    out += (i == 0 ? "" : ", ") + outputs[i].name + " " +
-           sql::FormatType(outputs[i].type.oid, outputs[i].type.typmod);
+    out += (i == 0 ? "" : ", ") + outputs[i].name + " " + sql::FormatType(outputs[i].type);
   }
   return out;
 }
@@ -27,22 +26,17 @@ std::string DescribeStatement(const Statement& s) {
   std::string out;
   if (s.select != nullptr) {
     out = "select: " + Describe(s.select->outputs, s.select->visible);
-  } else if (s.insert != nullptr) {
-    for (size_t i = 0; i < s.insert->values.size(); ++i) {
-      if (s.insert->values[i] == nullptr) continue;
-      out += (out.empty() ? "insert: " : ", ") + s.insert->table->columns[i].name +
-             " := " + sql::ToString(*s.insert->values[i]);
-    }
-    out += "\nreturning: " + Describe(s.insert->returning, s.insert->returning.size());
-  } else if (s.update != nullptr) {
-    for (const auto& [position, expr] : s.update->set) {
-      out += (out.empty() ? "update: " : ", ") +
-             s.update->from[0]->table->columns[static_cast<size_t>(position)].name +
-             " := " + sql::ToString(*expr);
-    }
-    out += "\nreturning: " + Describe(s.update->returning, s.update->returning.size());
   } else {
-    out = "delete\nreturning: " + Describe(s.remove->returning, s.remove->returning.size());
+    const BoundModify& modify = *s.modify;
+    constexpr const char* kVerbs[] = {"insert", "update", "delete", "merge"};
+    out = kVerbs[static_cast<size_t>(modify.kind)];
+    const char* separator = ": ";
+    for (const auto& [position, expr] : modify.set.columns) {
+      if (expr == nullptr) continue;
+      out += separator + modify.table->columns[position].name + " := " + sql::ToString(*expr);
+      separator = ", ";
+    }
+    out += "\nreturning: " + Describe(modify.returning, modify.returning.size());
   }
   for (size_t i = 0; i < s.param_types.size(); ++i) {
     out += "\n$" + std::to_string(i + 1) + " " + sql::FormatType(s.param_types[i].oid);
@@ -59,18 +53,6 @@ std::string BindCase(const std::string& text, const TestCatalog& catalog) {
     options.catalog = catalog.snapshot();
     options.text = text;
     if (!out.empty()) out += "\n";
-    if (one.statement->kind == parser::StatementKind::kCopy) {
-      auto copy = BindCopy(static_cast<const parser::CopyStmt&>(*one.statement), options);
-      if (!copy.ok()) return Error(copy.status());
-      for (const auto& column : copy->columns) out += column + " ";
-      out += DescribeStatement(*copy->statement);
-      continue;
-    }
-    if (IsDdl(*one.statement)) {
-      auto ddl = BindDdl(*one.statement, options);
-      out += ddl.ok() ? ddl->tag : Error(ddl.status());
-      continue;
-    }
     auto bound = Bind(*one.statement, options);
     out += bound.ok() ? DescribeStatement(**bound) : Error(bound.status());
   }

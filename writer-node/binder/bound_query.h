@@ -146,7 +146,8 @@ struct LockSpec {
 // A SELECT, VALUES or set operation.
 struct Query {
   std::vector<CommonTable*> with;  // owned by the statement
-  bool simplified = false;         // by the planner
+  bool barrier = false;     // the conditions of outer queries must not see the rows that it drops
+  bool simplified = false;  // by the planner
 
   // Plain SELECT: the items of FROM are joined as a product.
   std::vector<FromPtr> from;

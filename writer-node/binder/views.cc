@@ -5,12 +5,21 @@
 #include <set>
 #include <utility>
 
+#include "common/sql/io.h"
 #include "writer-node/binder/guard.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/catalog/virtual_tables.h"
 
 namespace borealis::binder {
 namespace {
+
+bool HasViewOption(const catalog::TableDescriptor& view, std::string_view name) {
+  return std::ranges::any_of(view.options, [&](const catalog::NamedValue& option) {
+    if (option.name != name) return false;
+    const auto value = sql::TextInput({sql::oid::kBool, -1}, option.value);
+    return value.ok() && value->is_true();
+  });
+}
 
 // Makes the binder resolve names as they were when the view was defined, while it lives.
 class InsideView {
@@ -20,7 +29,8 @@ class InsideView {
       : binder_(binder),
         search_path_(std::exchange(binder.options_.search_path, definition.search_path)),
         path_(std::exchange(binder.path_, EffectivePath(definition.search_path))),
-        check_as_(std::exchange(binder.check_as_, view.owner)),
+        check_as_(std::exchange(binder.check_as_,
+                                HasViewOption(view, "security_invoker") ? 0 : view.owner)),
         view_(std::exchange(binder.view_, &definition)),
         names_(binder.out_->names.size()) {
     binder.open_views_.push_back(view.oid);
@@ -149,8 +159,10 @@ QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view) {
   }
   const InsideView inside(binder, view, *definition);
   try {
-    return binder.BindSelect(static_cast<const parser::SelectStmt&>(*parsed[0].statement), nullptr,
-                             false);
+    QueryPtr query = binder.BindSelect(static_cast<const parser::SelectStmt&>(*parsed[0].statement),
+                                       nullptr, false);
+    query->barrier = HasViewOption(view, "security_barrier");
+    return query;
   } catch (BindFailure& failure) {
     failure.location = -1;  // it is an offset in the view's text
     throw;

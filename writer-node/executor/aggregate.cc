@@ -5,9 +5,9 @@
 #include <deque>
 #include <utility>
 
+#include "writer-node/executor/batched_input.h"
 #include "writer-node/executor/operators.h"
 #include "writer-node/executor/sort.h"
-#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
 namespace {
@@ -81,36 +81,35 @@ class CallState {
 class AggregateOp final : public Operator {
  public:
   AggregateOp(ExecState* state, const planner::Aggregate& node)
-      : state_(state), node_(node), child_(Build(state, *node.child)), memory_(state) {
+      : state_(state),
+        node_(node),
+        child_(Build(state, *node.child)),
+        input_(state),
+        memory_(state) {
     for (const planner::AggregateCall& call : node.calls) calls_.emplace_back(state, call);
     for (const std::vector<int>& set : node.sets) {
       std::vector<sql::Type> types;
       types.reserve(set.size());
       for (int key : set) types.push_back(node.keys[static_cast<size_t>(key)]->type);
-      sets_.push_back({MakeRowMap<size_t>(types), {}});
+      sets_.push_back({RowHash(types), MakeRowMap<size_t>(types), {}});
     }
   }
 
   SqlStatus Open() override {
-    memory_.ReleaseAll();
-    keys_.assign(node_.keys.size(), Datum());
-    for (size_t set = 0; set < sets_.size(); ++set) {
-      sets_[set].positions.clear();
-      sets_[set].groups.clear();
-      if (node_.sets[set].empty()) SQL_RETURN_IF_ERROR(GroupOf(set).status());
-    }
-    set_ = 0;
-    SQL_RETURN_IF_ERROR(child_->Open());
-    for (Row input;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(&input));
-      if (!more) return {};
-      SQL_RETURN_IF_ERROR(Add(input));
-    }
+    SQL_RETURN_IF_ERROR(input_.Open(child_.get()));
+    return LoadBatch();
   }
 
   SqlResult<bool> Next(Row* row) override {
-    while (set_ < sets_.size() && sets_[set_].groups.empty()) ++set_;
-    if (set_ == sets_.size()) return false;
+    while (set_ == sets_.size() || sets_[set_].groups.empty()) {
+      if (set_ < sets_.size()) {
+        ++set_;
+      } else if (input_.NextBatch()) {
+        SQL_RETURN_IF_ERROR(LoadBatch());
+      } else {
+        return false;
+      }
+    }
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     Group& group = sets_[set_].groups.front();
     *row = group.keys;
@@ -133,6 +132,7 @@ class AggregateOp final : public Operator {
     std::vector<CallState> calls;
   };
   struct Groups {
+    RowHash hash;
     RowMap<size_t> positions;
     std::deque<Group> groups;  // in the order of their first rows
   };
@@ -151,43 +151,92 @@ class AggregateOp final : public Operator {
     return {};
   }
 
-  SqlStatus Add(const Row& input) {
+  SqlStatus LoadBatch() {
+    memory_.ReleaseAll();
+    keys_.assign(node_.keys.size(), Datum());
+    for (size_t set = 0; set < sets_.size(); ++set) {
+      sets_[set].positions.clear();
+      sets_[set].groups.clear();
+      if (node_.sets[set].empty() && input_.is_first()) SQL_RETURN_IF_ERROR(AddGroup(set));
+    }
+    set_ = 0;
+    for (Row row;;) {
+      SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(&row));
+      if (!more) return {};
+      SQL_RETURN_IF_ERROR(input_.is_first() ? AddInput(row) : AddToSet(Unpack(row)));
+    }
+  }
+
+  SqlStatus AddInput(const Row& input) {
     SQL_RETURN_IF_ERROR(state_->EvalAll(node_.keys, input.data(), &keys_));
     for (PreparedCall& call : calls_) SQL_RETURN_IF_ERROR(Evaluate(input, &call));
-    for (size_t set = 0; set < sets_.size(); ++set) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_ASSIGN_OR_RETURN(Group * group, GroupOf(set));
-      for (size_t i = 0; i < calls_.size(); ++i) {
-        if (calls_[i].passes) SQL_RETURN_IF_ERROR(group->calls[i].Add(calls_[i], &memory_));
-      }
+    for (size_t set = 0; set < sets_.size(); ++set) SQL_RETURN_IF_ERROR(AddToSet(set));
+    return {};
+  }
+
+  // What is deferred are the values, because the expressions may be volatile: the keys, then for
+  // each call whether it passes and its values, then the set.
+  Row Pack(size_t set) const {
+    Row row = keys_;
+    for (const PreparedCall& call : calls_) {
+      row.push_back(Datum::Bool(call.passes));
+      if (call.passes) row.insert(row.end(), call.values.begin(), call.values.end());
+    }
+    row.push_back(Datum::Int(static_cast<int64_t>(set)));
+    return row;
+  }
+
+  size_t Unpack(const Row& row) {
+    const Datum* at = row.data();
+    for (Datum& key : keys_) key = *at++;
+    for (PreparedCall& call : calls_) {
+      call.passes = (at++)->bool_value();
+      if (!call.passes) continue;
+      call.values.assign(at, at + call.types.size());
+      at += call.types.size();
+    }
+    return static_cast<size_t>(at->int_value());
+  }
+
+  // Adds the current values to their group in a set.
+  SqlStatus AddToSet(size_t set) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    Groups& known = sets_[set];
+    size_t position = 0;
+    if (!node_.sets[set].empty()) {
+      probe_.clear();
+      for (int key : node_.sets[set]) probe_.push_back(keys_[static_cast<size_t>(key)]);
+      const auto found = known.positions.find(probe_);
+      position = found == known.positions.end() ? known.groups.size() : found->second;
+    }
+    if (position == known.groups.size()) {
+      if (input_.IsFull(memory_.bytes())) return input_.Defer(known.hash(probe_), Pack(set));
+      known.positions.emplace(probe_, position);
+      SQL_RETURN_IF_ERROR(AddGroup(set));
+    }
+    Group& group = known.groups[position];
+    for (size_t i = 0; i < calls_.size(); ++i) {
+      if (calls_[i].passes) SQL_RETURN_IF_ERROR(group.calls[i].Add(calls_[i], &memory_));
     }
     return {};
   }
 
-  // Returns the group of `keys_` in a set.
-  SqlResult<Group*> GroupOf(size_t set) {
+  SqlStatus AddGroup(size_t set) {
     const std::vector<int>& positions = node_.sets[set];
-    std::deque<Group>& groups = sets_[set].groups;
-    if (positions.empty() && !groups.empty()) return &groups[0];
-    probe_.clear();
-    for (int key : positions) probe_.push_back(keys_[static_cast<size_t>(key)]);
-    const auto [entry, added] = sets_[set].positions.try_emplace(probe_, groups.size());
-    if (!added) return &groups[entry->second];
-    Group& group = groups.emplace_back();
+    Group& group = sets_[set].groups.emplace_back();
     group.keys.resize(keys_.size());
     for (const auto* list : {&positions, &node_.dependent_keys}) {
       for (int key : *list) group.keys[static_cast<size_t>(key)] = keys_[static_cast<size_t>(key)];
     }
     group.calls.reserve(calls_.size());
     for (const PreparedCall& call : calls_) group.calls.emplace_back(call);
-    SQL_RETURN_IF_ERROR(
-        memory_.Charge(MemoryOf(group.keys) + kCallStateBytes * (calls_.size() + 1)));
-    return &group;
+    return memory_.Charge(MemoryOf(group.keys) + kCallStateBytes * (calls_.size() + 1));
   }
 
   ExecState* const state_;
   const planner::Aggregate& node_;
   OperatorPtr child_;
+  BatchedInput input_;
   std::vector<PreparedCall> calls_;
   std::deque<Groups> sets_;
   MemoryAccount memory_;

@@ -1,9 +1,8 @@
-// Joins: nested loop, look-up by index, hash.
+// Joins by nested loop and by look-up in an index.
 #include <algorithm>
 
 #include "writer-node/executor/operators.h"
 #include "writer-node/executor/row_source.h"
-#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
 
@@ -254,146 +253,6 @@ class LookupJoinOp final : public Operator {
   bool have_left_ = false, in_range_ = false, matched_ = false;
 };
 
-class HashJoinOp final : public Operator {
- public:
-  HashJoinOp(ExecState* state, const planner::HashJoin& node)
-      : state_(state),
-        node_(node),
-        left_(Build(state, *node.left)),
-        right_(Build(state, *node.right)),
-        table_(MakeRowMap<std::vector<size_t>>(node.key_types)),
-        memory_(state) {}
-
-  SqlStatus Open() override {
-    have_left_ = left_done_ = false;
-    unmatched_ = 0;
-    if (params_.Changed(*state_, node_.right_params)) {
-      SQL_RETURN_IF_ERROR(LoadRight());
-    } else if (KeepsUnmatchedRight()) {
-      for (Entry& entry : rows_) entry.matched = false;
-    }
-    return left_->Open();
-  }
-
-  SqlResult<bool> Next(Row* row) override {
-    while (!left_done_) {
-      if (!have_left_) {
-        SQL_ASSIGN_OR_RETURN(have_left_, left_->Next(&left_row_));
-        if (!have_left_) {
-          left_done_ = true;
-          break;
-        }
-        SQL_RETURN_IF_ERROR(StartLeft());
-      }
-      SQL_ASSIGN_OR_RETURN(bool given, NextOfLeft(row));
-      if (given) return true;
-    }
-    return NextUnmatchedRight(row);
-  }
-
- private:
-  struct Entry {
-    Row row;
-    bool matched = false;
-  };
-
-  bool KeepsUnmatchedRight() const {
-    return node_.join == JoinKind::kRight || node_.join == JoinKind::kFull;
-  }
-
-  SqlStatus LoadRight() {
-    memory_.ReleaseAll();
-    table_.clear();
-    rows_.clear();
-    const bool one_decides = node_.condition == nullptr &&
-                             (node_.join == JoinKind::kSemi || node_.join == JoinKind::kAnti);
-    SQL_RETURN_IF_ERROR(right_->Open());
-    for (Row row;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, right_->Next(&row));
-      if (!more) return {};
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_RETURN_IF_ERROR(state_->EvalAll(node_.right_keys, row.data(), &key_));
-      if (!HasNull(key_)) {
-        std::vector<size_t>& equal = table_[key_];
-        if (one_decides && !equal.empty()) continue;
-        equal.push_back(rows_.size());
-      } else if (!KeepsUnmatchedRight()) {
-        continue;
-      }
-      rows_.push_back({one_decides ? Row() : row, false});
-      SQL_RETURN_IF_ERROR(
-          memory_.Charge(MemoryOf(rows_.back().row) + MemoryOf(key_) + kHashEntryBytes));
-    }
-  }
-
-  SqlStatus StartLeft() {
-    matched_ = false;
-    position_ = 0;
-    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.left_keys, left_row_.data(), &key_));
-    const auto found = HasNull(key_) ? table_.end() : table_.find(key_);
-    candidates_ = found == table_.end() ? nullptr : &found->second;
-    return {};
-  }
-
-  // The next row that the current left row yields; false: it is done with.
-  SqlResult<bool> NextOfLeft(Row* row) {
-    while (candidates_ != nullptr && position_ < candidates_->size()) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      Entry& entry = rows_[(*candidates_)[position_++]];
-      Concat(left_row_, entry.row, row);
-      SQL_ASSIGN_OR_RETURN(bool passes, state_->Passes(node_.condition, *row));
-      if (!passes) continue;
-      matched_ = entry.matched = true;
-      if (node_.join == JoinKind::kSemi || node_.join == JoinKind::kAnti) break;
-      return true;
-    }
-    have_left_ = false;
-    switch (node_.join) {
-      case JoinKind::kSemi:
-        if (matched_) *row = left_row_;
-        return matched_;
-      case JoinKind::kAnti:
-        if (!matched_) *row = left_row_;
-        return !matched_;
-      case JoinKind::kLeft:
-      case JoinKind::kFull:
-        if (!matched_) ConcatNulls(left_row_, node_.right->columns.size(), row);
-        return !matched_;
-      default:
-        return false;
-    }
-  }
-
-  SqlResult<bool> NextUnmatchedRight(Row* row) {
-    if (!KeepsUnmatchedRight()) return false;
-    while (unmatched_ < rows_.size()) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      Entry& entry = rows_[unmatched_++];
-      if (entry.matched) continue;
-      size_t left_columns = node_.left->columns.size();
-      row->assign(left_columns + entry.row.size(), Datum());
-      std::copy(entry.row.begin(), entry.row.end(),
-                row->begin() + static_cast<ptrdiff_t>(left_columns));
-      return true;
-    }
-    return false;
-  }
-
-  ExecState* const state_;
-  const planner::HashJoin& node_;
-  OperatorPtr left_;
-  OperatorPtr right_;
-  RowMap<std::vector<size_t>> table_;
-  std::vector<Entry> rows_;
-  MemoryAccount memory_;
-  ChangeDetector params_;
-  bool have_left_ = false, left_done_ = false, matched_ = false;
-  Row left_row_, key_;
-  const std::vector<size_t>* candidates_ = nullptr;
-  size_t position_ = 0;
-  size_t unmatched_ = 0;
-};
-
 }  // namespace
 
 OperatorPtr MakeOperator(ExecState* state, const planner::NestedLoop& node) {
@@ -401,9 +260,6 @@ OperatorPtr MakeOperator(ExecState* state, const planner::NestedLoop& node) {
 }
 OperatorPtr MakeOperator(ExecState* state, const planner::LookupJoin& node) {
   return std::make_unique<LookupJoinOp>(state, node);
-}
-OperatorPtr MakeOperator(ExecState* state, const planner::HashJoin& node) {
-  return std::make_unique<HashJoinOp>(state, node);
 }
 
 }  // namespace borealis::executor

@@ -26,7 +26,7 @@ OperatorPtr MakeOperator(ExecState* state, const planner::LockRows& node);
 // sort.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::Sort& node);
 
-// join.cc
+// join.cc, hash_join.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::NestedLoop& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::LookupJoin& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::HashJoin& node);

@@ -1,86 +1,85 @@
-// UNION, INTERSECT, EXCEPT, each with and without ALL.
+// UNION, INTERSECT and EXCEPT, each with and without ALL.
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/executor/batched_input.h"
 #include "writer-node/executor/operators.h"
-#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
-
 namespace {
+
+class AppendOp final : public Operator {
+ public:
+  AppendOp(ExecState* state, const planner::SetOp& node)
+      : left_(Build(state, *node.left)), right_(Build(state, *node.right)) {}
+
+  SqlStatus Open() override {
+    on_right_ = false;
+    return left_->Open();
+  }
+
+  SqlResult<bool> Next(Row* row) override {
+    if (!on_right_) {
+      SQL_ASSIGN_OR_RETURN(const bool more, left_->Next(row));
+      if (more) return true;
+      on_right_ = true;
+      SQL_RETURN_IF_ERROR(right_->Open());
+    }
+    return right_->Next(row);
+  }
+
+  bool on_right() const { return on_right_; }
+
+ private:
+  OperatorPtr left_;
+  OperatorPtr right_;
+  bool on_right_ = false;
+};
 
 class UnionOp final : public Operator {
  public:
   UnionOp(ExecState* state, const planner::SetOp& node)
-      : all_(node.all),
-        left_(Build(state, *node.left)),
-        right_(Build(state, *node.right)),
-        seen_(MakeRowSet(TypesOf(node.columns))),
-        memory_(state) {}
+      : both_(state, node), filter_(state, {}, TypesOf(node.columns)) {}
 
-  SqlStatus Open() override {
-    seen_.clear();
-    memory_.ReleaseAll();
-    side_ = left_.get();
-    return side_->Open();
-  }
-
-  SqlResult<bool> Next(Row* row) override {
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, side_->Next(row));
-      if (!more) {
-        if (std::exchange(side_, right_.get()) == right_.get()) return false;
-        SQL_RETURN_IF_ERROR(side_->Open());
-      } else if (all_) {
-        return true;
-      } else if (seen_.insert(*row).second) {
-        SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(*row)));
-        return true;
-      }
-    }
-  }
+  SqlStatus Open() override { return filter_.Open(&both_); }
+  SqlResult<bool> Next(Row* row) override { return filter_.Next(row); }
 
  private:
-  const bool all_;
-  OperatorPtr left_;
-  OperatorPtr right_;
-  Operator* side_ = nullptr;
-  RowSet seen_;
-  MemoryAccount memory_;
+  AppendOp both_;
+  DuplicateFilter filter_;
 };
 
-// Counts each row on both sides, then gives it as often as the operation says.
+// Counts each row of the left side on both sides, then gives it as often as the operation says.
 class CountingSetOp final : public Operator {
  public:
   CountingSetOp(ExecState* state, const planner::SetOp& node)
       : state_(state),
         node_(node),
-        left_(Build(state, *node.left)),
-        right_(Build(state, *node.right)),
-        counts_(MakeRowMap<Sides>(TypesOf(node.columns))) {}
+        both_(state, node),
+        input_(state),
+        hash_(TypesOf(node.columns)),
+        counts_(MakeRowMap<Sides>(TypesOf(node.columns))),
+        memory_(state) {}
 
   SqlStatus Open() override {
-    counts_.clear();
-    state_->Release(std::exchange(charged_, 0));
-    SQL_RETURN_IF_ERROR(Count(left_.get(), true));
-    SQL_RETURN_IF_ERROR(Count(right_.get(), false));
-    next_ = counts_.begin();
-    left_to_give_ = next_ == counts_.end() ? 0 : Times(next_->second);
-    return {};
+    SQL_RETURN_IF_ERROR(input_.Open(&both_));
+    return CountBatch();
   }
 
   SqlResult<bool> Next(Row* row) override {
-    while (next_ != counts_.end()) {
+    for (;;) {
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      if (left_to_give_ > 0) {
-        left_to_give_--;
+      if (next_ == counts_.end()) {
+        if (!input_.NextBatch()) return false;
+        SQL_RETURN_IF_ERROR(CountBatch());
+      } else if (given_++ < Times(next_->second)) {
         *row = next_->first;
         return true;
+      } else {
+        ++next_;
+        given_ = 0;
       }
-      ++next_;
-      if (next_ != counts_.end()) left_to_give_ = Times(next_->second);
     }
-    return false;
   }
 
  private:
@@ -89,22 +88,29 @@ class CountingSetOp final : public Operator {
     uint64_t right = 0;
   };
 
-  SqlStatus Count(Operator* side, bool left) {
-    SQL_RETURN_IF_ERROR(side->Open());
-    Row row;
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, side->Next(&row));
-      if (!more) return {};
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      auto found = counts_.find(row);
-      if (found == counts_.end()) {
-        size_t bytes = MemoryOf(row) + sizeof(Sides);
-        charged_ += bytes;
-        SQL_RETURN_IF_ERROR(state_->Charge(bytes));
-        found = counts_.emplace(row, Sides{}).first;
+  // A deferred row has its side appended. In each batch the left side's rows come first.
+  SqlStatus CountBatch() {
+    counts_.clear();
+    memory_.ReleaseAll();
+    for (Row row;;) {
+      SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(&row));
+      if (!more) break;
+      const bool right = input_.is_first() ? both_.on_right() : row.back().bool_value();
+      row.resize(node_.columns.size());
+      if (const auto found = counts_.find(row); found != counts_.end()) {
+        ++(right ? found->second.right : found->second.left);
+      } else if (input_.IsFull(memory_.bytes())) {
+        const size_t hash = hash_(row);
+        row.push_back(Datum::Bool(right));
+        SQL_RETURN_IF_ERROR(input_.Defer(hash, row));
+      } else if (!right) {
+        SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(row) + kHashEntryBytes));
+        counts_.emplace(row, Sides{1, 0});
       }
-      (left ? found->second.left : found->second.right)++;
     }
+    next_ = counts_.begin();
+    given_ = 0;
+    return {};
   }
 
   uint64_t Times(const Sides& sides) const {
@@ -113,23 +119,25 @@ class CountingSetOp final : public Operator {
       return node_.all ? both : std::min<uint64_t>(both, 1);
     }
     if (node_.all) return sides.left > sides.right ? sides.left - sides.right : 0;
-    return sides.left > 0 && sides.right == 0 ? 1 : 0;
+    return sides.right == 0 ? 1 : 0;
   }
 
   ExecState* const state_;
   const planner::SetOp& node_;
-  OperatorPtr left_;
-  OperatorPtr right_;
+  AppendOp both_;
+  BatchedInput input_;
+  const RowHash hash_;
   RowMap<Sides> counts_;
+  MemoryAccount memory_;
   RowMap<Sides>::iterator next_;
-  uint64_t left_to_give_ = 0;
-  size_t charged_ = 0;
+  uint64_t given_ = 0;  // of that row
 };
 
 }  // namespace
 
 OperatorPtr MakeOperator(ExecState* state, const planner::SetOp& node) {
   if (node.op != parser::SetOp::kUnion) return std::make_unique<CountingSetOp>(state, node);
+  if (node.all) return std::make_unique<AppendOp>(state, node);
   return std::make_unique<UnionOp>(state, node);
 }
 

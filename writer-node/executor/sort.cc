@@ -186,6 +186,13 @@ int RowLess::Compare(const Row& a, const Row& b) const {
   return 0;
 }
 
+std::vector<planner::SortKey> KeysOfSlots(const std::vector<int>& slots) {
+  std::vector<planner::SortKey> keys;
+  keys.reserve(slots.size());
+  for (int slot : slots) keys.push_back({slot});
+  return keys;
+}
+
 SqlStatus SortRows(ExecState* state, const RowLess& less, std::vector<Row>* rows) {
   Row* const data = rows->data();
   const size_t size = rows->size();

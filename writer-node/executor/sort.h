@@ -26,6 +26,9 @@ class RowLess {
   std::vector<Key> keys_;
 };
 
+// Returns ascending keys for the slots.
+std::vector<planner::SortKey> KeysOfSlots(const std::vector<int>& slots);
+
 // Stable. Other sessions have their turns meanwhile. After an error (57014) rows are missing.
 SqlStatus SortRows(ExecState* state, const RowLess& less, std::vector<Row>* rows);
 

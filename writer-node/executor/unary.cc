@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "writer-node/executor/batched_input.h"
 #include "writer-node/executor/operators.h"
 #include "writer-node/executor/sort.h"
-#include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
 
@@ -96,40 +96,41 @@ class LimitOp final : public Operator {
   int64_t given_ = 0;
 };
 
-class DistinctOp final : public Operator {
+class HashDistinctOp final : public Operator {
  public:
-  DistinctOp(ExecState* state, const planner::Distinct& node)
-      : node_(node),
-        child_(Build(state, *node.child)),
-        seen_(MakeRowSet(TypesOf(node.child->columns, node.slots))),
-        memory_(state) {}
+  HashDistinctOp(ExecState* state, const planner::Distinct& node)
+      : child_(Build(state, *node.child)),
+        filter_(state, node.slots, TypesOf(node.child->columns, node.slots)) {}
+  SqlStatus Open() override { return filter_.Open(child_.get()); }
+  SqlResult<bool> Next(Row* row) override { return filter_.Next(row); }
+
+ private:
+  OperatorPtr child_;
+  DuplicateFilter filter_;
+};
+
+class SortedDistinctOp final : public Operator {
+ public:
+  SortedDistinctOp(ExecState* state, const planner::Distinct& node)
+      : child_(Build(state, *node.child)), keys_(KeysOfSlots(node.slots), TypesOf(node.columns)) {}
   SqlStatus Open() override {
-    seen_.clear();
-    memory_.ReleaseAll();
+    last_.reset();
     return child_->Open();
   }
   SqlResult<bool> Next(Row* row) override {
     for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, child_->Next(row));
+      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(row));
       if (!more) return false;
-      Row key;
-      if (node_.slots.empty()) {
-        key = *row;
-      } else {
-        for (int slot : node_.slots) key.push_back((*row)[static_cast<size_t>(slot)]);
-      }
-      size_t bytes = MemoryOf(key);
-      if (!seen_.insert(std::move(key)).second) continue;
-      SQL_RETURN_IF_ERROR(memory_.Charge(bytes));
+      if (last_.has_value() && keys_.Compare(*last_, *row) == 0) continue;
+      last_ = *row;
       return true;
     }
   }
 
  private:
-  const planner::Distinct& node_;
   OperatorPtr child_;
-  RowSet seen_;
-  MemoryAccount memory_;
+  const RowLess keys_;
+  std::optional<Row> last_;
 };
 
 txn::AccessKind KindOf(parser::LockStrength strength) {
@@ -205,7 +206,8 @@ OperatorPtr MakeOperator(ExecState* state, const planner::Limit& node) {
   return std::make_unique<LimitOp>(state, node);
 }
 OperatorPtr MakeOperator(ExecState* state, const planner::Distinct& node) {
-  return std::make_unique<DistinctOp>(state, node);
+  if (node.sorted) return std::make_unique<SortedDistinctOp>(state, node);
+  return std::make_unique<HashDistinctOp>(state, node);
 }
 OperatorPtr MakeOperator(ExecState* state, const planner::LockRows& node) {
   return std::make_unique<LockRowsOp>(state, node);

@@ -17,13 +17,6 @@ bool UsesFrame(const planner::WindowCall& call) {
          call.function == WindowFunction::kLastValue || call.function == WindowFunction::kNthValue;
 }
 
-std::vector<planner::SortKey> KeysOfSlots(const std::vector<int>& slots) {
-  std::vector<planner::SortKey> keys;
-  keys.reserve(slots.size());
-  for (int slot : slots) keys.push_back({slot});
-  return keys;
-}
-
 class WindowOp final : public Operator {
  public:
   WindowOp(ExecState* state, const planner::WindowAgg& node)

@@ -108,6 +108,8 @@ Rel HashOrLoop(Planner& planner, JoinKind kind, JoinInput left, JoinInput right,
     Stack(std::move(keep), &right.rel);
     return LoopJoin(planner, kind, std::move(left.rel), std::move(right.rel), {}, rest);
   }
+  join->keeps_order = keep_order;
+  if (!keep_order) left.rel.order.clear();
   join->right_params = std::move(right.params);
   join->right = std::move(right.rel.node);
   const std::vector<OutputColumn>& columns = join->right->columns;
@@ -209,6 +211,7 @@ class JoinBuilder {
     auto distinct = std::make_unique<Distinct>();
     distinct->slots = SlotsFor(planner_, leaf.unique_keys, &rel_);
     Stack(std::move(distinct), &rel_);
+    rel_.order.clear();
     pending_.insert(pending_.end(), leaf.on.begin(), leaf.on.end());
   }
 

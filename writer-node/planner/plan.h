@@ -90,11 +90,11 @@ struct Aggregate final : UnaryNode {
   bool plain = false;
 };
 
-// The first row of each group of equal values in `slots` (empty: all columns), in the child's
-// order.
+// The first row of each group of equal values in `slots` (empty: all columns).
 struct Distinct final : UnaryNode {
   Distinct() : UnaryNode(NodeKind::kDistinct) {}
   std::vector<int> slots;
+  bool sorted = false;  // equal rows are adjacent; only then is the order kept
 };
 
 // The child's rows, kept for later openings.
@@ -153,6 +153,7 @@ struct HashJoin final : JoinNode {
   std::vector<sql::Type> key_types;  // to hash and compare both sides by
   // The internal parameters that the right side reads. The table is kept until one changes.
   std::vector<int> right_params;
+  bool keeps_order = false;  // of the left side; it then cannot spill
 };
 
 // UNION ALL appends; the others compare whole rows, NULLs being equal.

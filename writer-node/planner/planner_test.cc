@@ -91,7 +91,7 @@ class PlanChecker {
         auto& join = static_cast<const NestedLoop&>(node);
         Expr(join.condition, Width(*join.left) + Width(*join.right));
         for (const auto& binding : join.bindings) Expr(binding.expr, Width(*join.left));
-        EXPECT_EQ(node.columns.size(), Width(*join.left) + Width(*join.right));
+        ExpectJoinWidth(join, Width(*join.right));
         Check(*join.left);
         Check(*join.right);
         return;
@@ -101,7 +101,7 @@ class PlanChecker {
         Expr(join.condition, Width(*join.left) + Width(*join.right));
         for (const auto& e : join.left_keys) Expr(e, Width(*join.left));
         for (const auto& e : join.right_keys) Expr(e, Width(*join.right));
-        EXPECT_EQ(node.columns.size(), Width(*join.left) + Width(*join.right));
+        ExpectJoinWidth(join, Width(*join.right));
         Check(*join.left);
         Check(*join.right);
         return;
@@ -111,7 +111,7 @@ class PlanChecker {
         for (const auto& e : join.keys) Expr(e, Width(*join.left));
         Expr(join.filter, join.table->columns.size());
         Expr(join.condition, Width(*join.left) + join.table->columns.size());
-        EXPECT_EQ(node.columns.size(), Width(*join.left) + join.table->columns.size());
+        ExpectJoinWidth(join, join.table->columns.size());
         Check(*join.left);
         return;
       }
@@ -137,15 +137,13 @@ class PlanChecker {
         return;
       }
       case NodeKind::kInsert: {
-        auto& insert = static_cast<const Insert&>(node);
-        EXPECT_EQ(insert.values.size(), insert.table->columns.size());
-        for (const auto& e : insert.values) Expr(e, Width(Child(node)));
+        const Assignments& set = static_cast<const Insert&>(node).set;
+        for (const auto& [position, e] : set.columns) Expr(e, Width(Child(node)));
         break;
       }
       case NodeKind::kUpdate: {
-        auto& update = static_cast<const Update&>(node);
-        EXPECT_GE(Width(Child(node)), update.table->columns.size());
-        for (const auto& [position, e] : update.set) Expr(e, Width(Child(node)));
+        const Assignments& set = static_cast<const Update&>(node).set;
+        for (const auto& [position, e] : set.columns) Expr(e, Width(Child(node)));
         break;
       }
       default:
@@ -177,6 +175,10 @@ class PlanChecker {
     EXPECT_EQ(access.needed.size(), access.table->columns.size());
     EXPECT_EQ(node.columns.size(), access.table->columns.size());
     Expr(access.filter, node.columns.size());
+  }
+  static void ExpectJoinWidth(const JoinNode& join, size_t right) {
+    const bool left_only = join.join == JoinKind::kSemi || join.join == JoinKind::kAnti;
+    EXPECT_EQ(Width(join), Width(*join.left) + (left_only ? 0 : right));
   }
   static size_t Width(const PlanNode& node) { return node.columns.size(); }
   static bool HasChild(const PlanNode& node) {
@@ -224,6 +226,31 @@ TEST(PlannerTest, ExpressionsReadSlotsThatExist) {
     for (const Subplan& subplan : (*plan)->subplans) checker.Check(*subplan.plan);
     EXPECT_EQ((*plan)->dependencies.size(),
               std::string(text).find(" b") == std::string::npos ? 1u : 2u);
+  }
+}
+
+TEST(PlannerTest, NoLargeTableIsReadForAFewRows) {
+  TestCatalog catalog;
+  ASSERT_EQ(catalog.Run("CREATE TABLE big_a (id int PRIMARY KEY, x int); "
+                        "CREATE TABLE big_b (id int PRIMARY KEY, a_id int); "
+                        "CREATE INDEX ON big_b (a_id); CREATE TABLE small (id int PRIMARY KEY)"),
+            "");
+  for (const char* text : {
+           "SELECT * FROM big_a WHERE id IN (SELECT id FROM small)",
+           "SELECT * FROM big_a WHERE id IN (SELECT id FROM small ORDER BY id LIMIT 5)",
+           "SELECT * FROM big_a a WHERE EXISTS (SELECT FROM big_b WHERE a_id = a.id AND id = 7)",
+           "SELECT * FROM big_a a LEFT JOIN big_b b ON b.a_id = a.id WHERE b.id = 7",
+           "SELECT * FROM (SELECT id, x + 1 y FROM big_a) a JOIN small USING (id)",
+           "SELECT * FROM (SELECT id, count(*) FROM big_a GROUP BY id) s WHERE id = 7",
+           "SELECT * FROM (SELECT id FROM big_a UNION SELECT id FROM big_b) s WHERE id = 7",
+           "WITH a AS (SELECT * FROM big_a) SELECT * FROM a WHERE id = 7",
+           "SELECT * FROM small s LEFT JOIN (big_b b JOIN big_a a ON a.id = a_id) ON b.id = s.id",
+       }) {
+    auto plan = PlanOf(text, catalog);
+    ASSERT_TRUE(plan.ok()) << text << ": " << plan.status().ToString();
+    for (const std::string& line : ExplainPlan(**plan)) {
+      EXPECT_EQ(line.find("Seq Scan on big"), std::string::npos) << text;
+    }
   }
 }
 

@@ -240,6 +240,7 @@ class QueryFinisher {
 
   void AddDistinct(std::vector<int> slots) {
     auto distinct = std::make_unique<Distinct>();
+    distinct->sorted = !slots.empty();
     distinct->slots = std::move(slots);
     Stack(std::move(distinct), &rel_);
     rel_.node->rows = std::max(1.0, rel_.node->rows * 0.5);

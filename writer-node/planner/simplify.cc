@@ -119,8 +119,9 @@ class Simplifier {
 
   bool CanMerge(const binder::From& from, bool nullable) {
     const binder::Query& sub = *from.query;
-    if (!IsSelectFromWhere(sub) || sub.distinct || !sub.order_by.empty() || sub.limit != nullptr ||
-        sub.offset != nullptr || (sub.where != nullptr && sql::IsVolatile(*sub.where))) {
+    if (sub.barrier || !IsSelectFromWhere(sub) || sub.distinct || !sub.order_by.empty() ||
+        sub.limit != nullptr || sub.offset != nullptr ||
+        (sub.where != nullptr && sql::IsVolatile(*sub.where))) {
       return false;
     }
     std::set<int> own;
@@ -181,7 +182,7 @@ class Simplifier {
 
   // Returns whether a condition on these outputs may be applied before the query's last steps.
   bool CanReceive(const binder::Query& sub, const std::vector<size_t>& outputs) const {
-    if (sub.limit != nullptr || sub.offset != nullptr || !sub.values.empty() ||
+    if (sub.barrier || sub.limit != nullptr || sub.offset != nullptr || !sub.values.empty() ||
         !sub.set_columns.empty() || sub.work_table >= 0) {
       return false;
     }

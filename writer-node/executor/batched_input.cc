@@ -1,0 +1,92 @@
+#include "writer-node/executor/batched_input.h"
+
+#include <utility>
+
+namespace borealis::executor {
+namespace {
+
+constexpr int kBitsPerSplit = 4;
+constexpr size_t kPartsPerSplit = size_t{1} << kBitsPerSplit;
+// Splitting does not help against one frequent key, so it ends; the memory limit then decides.
+constexpr int kSplitsMax = 5;
+constexpr size_t kHashMemoryFactor = 2;  // PostgreSQL's default hash_mem_multiplier
+
+}  // namespace
+
+SqlStatus BatchedInput::Open(Operator* source) {
+  if (rows_ != nullptr) rows_->Clear();
+  for (Batch& batch : waiting_) batch.rows->Clear();
+  waiting_.clear();
+  level_ = 0;
+  split_ = false;
+  source_ = source;
+  return source->Open();
+}
+
+SqlResult<bool> BatchedInput::Next(Row* row) {
+  if (is_first()) return source_->Next(row);
+  if (position_ == rows_->size()) return false;
+  SQL_RETURN_IF_ERROR(state_->CheckCancel());
+  SQL_ASSIGN_OR_RETURN(const Row* found, reader_.At(position_++));
+  *row = *found;
+  return true;
+}
+
+bool BatchedInput::IsFull(size_t bytes) const {
+  return bytes > state_->work_memory() * kHashMemoryFactor && level_ < kSplitsMax &&
+         !state_->context.temp_directory.empty();
+}
+
+void BatchedInput::Split() {
+  if (std::exchange(split_, true)) return;
+  for (size_t i = 0; i < kPartsPerSplit; ++i) {
+    waiting_.push_back({std::make_unique<Spool>(state_, 0), level_ + 1});
+  }
+}
+
+SqlStatus BatchedInput::Defer(size_t hash, Row row) {
+  Split();
+  const size_t part = (hash >> (level_ * kBitsPerSplit)) % kPartsPerSplit;
+  return waiting_[waiting_.size() - 1 - part].rows->Append(std::move(row));
+}
+
+bool BatchedInput::NextBatch() {
+  if (waiting_.empty()) return false;
+  if (rows_ != nullptr) rows_->Clear();
+  rows_ = std::move(waiting_.back().rows);
+  level_ = waiting_.back().level;
+  waiting_.pop_back();
+  reader_ = rows_->NewReader();
+  position_ = 0;
+  split_ = false;
+  return true;
+}
+
+SqlStatus DuplicateFilter::Open(Operator* source) {
+  seen_.clear();
+  memory_.ReleaseAll();
+  return input_.Open(source);
+}
+
+SqlResult<bool> DuplicateFilter::Next(Row* row) {
+  for (;;) {
+    SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(row));
+    if (!more) {
+      seen_.clear();
+      memory_.ReleaseAll();
+      if (input_.NextBatch()) continue;
+      return false;
+    }
+    key_.clear();
+    for (int slot : slots_) key_.push_back((*row)[static_cast<size_t>(slot)]);
+    const Row& key = slots_.empty() ? *row : key_;
+    if (input_.IsFull(memory_.bytes())) {
+      if (!seen_.contains(key)) SQL_RETURN_IF_ERROR(input_.Defer(hash_(key), *row));
+    } else if (seen_.insert(key).second) {
+      SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(key) + kHashEntryBytes));
+      return true;
+    }
+  }
+}
+
+}  // namespace borealis::executor

@@ -1,0 +1,73 @@
+// The input of an operator with a hash table, which may be too large to handle at once. Internal to
+// the executor.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "writer-node/executor/spool.h"
+
+namespace borealis::executor {
+
+// The first batch is the source's rows. The operator defers the rows that it has no room for; they
+// are split by their hash into later batches, so rows with equal keys stay together and in order.
+// A later batch can be split again, by other bits of the hash.
+class BatchedInput {
+ public:
+  explicit BatchedInput(ExecState* state) : state_(state) {}
+
+  // Forgets all batches, and opens the source.
+  SqlStatus Open(Operator* source);
+  // Returns false at the end of the batch.
+  SqlResult<bool> Next(Row* row);
+  bool is_first() const { return level_ == 0; }
+
+  // Returns whether a hash table of that size should take no further keys.
+  bool IsFull(size_t bytes) const;
+  // Makes the later batches for the rows of this one, if it has none yet. Two inputs that split in
+  // the same batches go through the same sequence of batches.
+  void Split();
+  SqlStatus Defer(size_t hash, Row row);
+  // Returns false if no batch is left.
+  bool NextBatch();
+
+ private:
+  struct Batch {
+    std::unique_ptr<Spool> rows;
+    int level = 0;
+  };
+
+  ExecState* const state_;
+  Operator* source_ = nullptr;
+  int level_ = 0;
+  std::unique_ptr<Spool> rows_;  // of a later batch
+  RowStore::Reader reader_{nullptr};
+  size_t position_ = 0;
+  std::vector<Batch> waiting_;  // a stack; the parts of this batch are on top once it is split
+  bool split_ = false;
+};
+
+// Passes on the first row of each key.
+class DuplicateFilter {
+ public:
+  // `slots` are the key's, with these types; empty means the whole row.
+  DuplicateFilter(ExecState* state, std::vector<int> slots, const std::vector<sql::Type>& types)
+      : slots_(std::move(slots)),
+        hash_(types),
+        seen_(MakeRowSet(types)),
+        input_(state),
+        memory_(state) {}
+
+  SqlStatus Open(Operator* source);
+  SqlResult<bool> Next(Row* row);
+
+ private:
+  const std::vector<int> slots_;
+  const RowHash hash_;
+  RowSet seen_;
+  BatchedInput input_;
+  MemoryAccount memory_;
+  Row key_;
+};
+
+}  // namespace borealis::executor
