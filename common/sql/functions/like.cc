@@ -1,6 +1,7 @@
 // LIKE, ILIKE and SIMILAR TO (sections 9.7.1 and 9.7.2 of PostgreSQL's manual).
 #include "common/sql/functions/text_bodies.h"
 #include "common/sql/text/utf8.h"
+#include "common/sql/work_meter.h"
 
 namespace borealis::sql {
 namespace {
@@ -9,13 +10,12 @@ namespace {
 // bounds the time by the product of the two lengths.
 SqlResult<bool> MatchLike(std::string_view text, std::string_view pattern, bool bytes,
                           SessionContext* session) {
-  constexpr size_t kStepsPerCheck = 1 << 20;
+  constexpr size_t kStepsPerReport = 4096;
+  WorkMeter meter(session);
   const auto after = [&](size_t at) { return at + (bytes ? 1 : utf8::SequenceLength(text[at])); };
   size_t t = 0, p = 0, retry_t = 0, retry_p = 0;
   for (size_t steps = 1; t < text.size(); ++steps) {
-    if (steps % kStepsPerCheck == 0 && session != nullptr) {
-      SQL_RETURN_IF_ERROR(session->CheckCancel());
-    }
+    if (steps % kStepsPerReport == 0) SQL_RETURN_IF_ERROR(meter.Spend(kStepsPerReport));
     const char next = p < pattern.size() ? pattern[p] : '\0';
     if (next == '\\' && ++p == pattern.size()) {
       return SqlStatus("22025", "LIKE pattern must not end with escape character");

@@ -7,7 +7,7 @@
 #include <tuple>
 
 #include "common/sql/regex/automaton.h"
-#include "common/sql/session_context.h"
+#include "common/sql/work_meter.h"
 
 namespace borealis::sql::regex {
 
@@ -27,7 +27,7 @@ class Engine final : public Environment {
 
   void Reset(std::string_view new_text, SessionContext* session) {
     text = new_text;
-    session_ = session;
+    meter_ = WorkMeter(session);
     lookarounds_.clear();
     starts_ = std::vector<bool>();
   }
@@ -71,12 +71,7 @@ class Engine final : public Environment {
   }
 
   bool Spend(size_t steps) override {
-    constexpr size_t kStepsPerCheck = 1 << 16;
-    unchecked_steps_ += steps;
-    if (unchecked_steps_ >= kStepsPerCheck && session_ != nullptr && status_.ok()) {
-      unchecked_steps_ = 0;
-      status_ = session_->CheckCancel();
-    }
+    if (status_.ok()) status_ = meter_.Spend(steps);
     return status_.ok();
   }
 
@@ -278,9 +273,8 @@ class Engine final : public Environment {
   const Tree tree_;
   std::map<std::tuple<NodeId, size_t, Mode>, Automaton> automata_;
 
-  SessionContext* session_ = nullptr;
+  WorkMeter meter_;
   SqlStatus status_;
-  size_t unchecked_steps_ = 0;
   std::map<NodeId, std::vector<bool>> lookarounds_;  // where the child of each matches
   std::vector<bool> starts_;                         // where the root's automaton has a match
 };

@@ -42,7 +42,8 @@ class Searcher {
                                   std::string_view text, SessionContext* session);
 
   size_t group_count() const;
-  // Returns whether the pattern matches anywhere. Like Find(), it fails with 57014 or 2201B.
+  // Returns whether the pattern matches anywhere. Like Find(), it fails with 2201B or as WorkMeter
+  // does.
   SqlResult<bool> Test();
   // Finds the first match that starts at or after byte `from`; constraints still see the text
   // before it. (*captures)[0] is the match, and the groups follow if `with_groups` is set.
