@@ -72,7 +72,8 @@ Status Catalog::Bootstrap(const BootstrapOptions& options) {
 
 Status Catalog::Start(const BootstrapOptions& options) {
   RETURN_IF_ERROR(Bootstrap(options));
-  return Load(options.timeout);
+  RETURN_IF_ERROR(Load(options.timeout));
+  return DropOrphanedTemporarySchemas();
 }
 
 Result<SnapshotPtr> Catalog::LoadAt(Version version) {

@@ -94,11 +94,9 @@ class Catalog : public storage_client::StreamObserver {
   // Does the same and gives up the rest of this writer's range, for a caller that writes the state.
   Result<SequenceState> TakeOverSequence(txn::Txn* txn, const SequenceDescriptor& sequence);
 
-  // ---- temporary schemas; each call runs in transactions of its own
-  // Drops a session's temporary schema with all that is in it, if it exists.
+  // Drops a session's temporary schema with all that is in it, if it exists, in a transaction of
+  // its own.
   Status DropTemporarySchema(Oid database, const std::string& name);
-  // Drops those that earlier processes of the writer with this name have left behind.
-  Status DropOrphanedTemporarySchemas(const std::string& writer_name);
 
   // ---- StreamObserver
   void OnApplied(const wire::StreamRequest& request) override;
@@ -132,6 +130,8 @@ class Catalog : public storage_client::StreamObserver {
   };
 
   Status Bootstrap(const BootstrapOptions& options);
+  // Drops the temporary schemas that earlier processes of this writer have left behind.
+  Status DropOrphanedTemporarySchemas();
   Status Load(std::chrono::milliseconds timeout);
   Result<SnapshotPtr> LoadAt(Version version);
   Status Apply(const PendingChange& change);

@@ -32,7 +32,7 @@ void Table(ByteView input) {
 void FuzzOne(ByteView input) {
   using namespace catalog;
   if (input.empty()) return;
-  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 10;
+  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 12;
   input.remove_prefix(1);
   switch (decoder) {
     case 0:
@@ -60,6 +60,10 @@ void FuzzOne(ByteView input) {
         BOREALIS_CHECK(again->table == dropped->table && again->index == dropped->index);
       }
       return;
+    case 10:
+      return RoundTrip(input, DecodeType);
+    case 11:
+      return RoundTrip(input, DecodeCollation);
     default: {
       const auto counter = DecodeCounter(input);
       if (counter.ok()) BOREALIS_CHECK(EncodeCounter(*counter) == input);
@@ -109,7 +113,17 @@ std::vector<Bytes> FuzzSeeds() {
   RoleDescriptor role;
   role.name = "app";
   role.scram_verifier = "SCRAM-SHA-256$1:c2FsdA==$a:b";
+  TableDescriptor tagged = table;
+  tagged.acl = std::vector<AclItem>{{0, kBootstrapRoleOid, 2, 0}};
+  tagged.secondary[0].columns.push_back({ColumnId(), false, false, "lower(x)", 25});
+  tagged.constraints[0].deferrable = true;
+  TypeDescriptor type;
+  type.labels = {{16388, "a", 1, "k"}};
+  type.checks = {{16389, "c", "(value > 0)", true, ""}};
   return {FuzzInput(0, Encode(table)),
+          FuzzInput(0, Encode(tagged)),
+          FuzzInput(10, Encode(type)),
+          FuzzInput(11, Encode(CollationDescriptor{16390})),
           FuzzInput(1, Encode(sequence)),
           FuzzInput(2, Encode(role)),
           FuzzInput(3, Encode(DatabaseDescriptor{})),

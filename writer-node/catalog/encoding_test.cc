@@ -4,6 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+
+#include "writer-node/catalog/row_keys.h"
+
 namespace borealis::catalog {
 namespace {
 
@@ -78,6 +82,90 @@ TEST(CatalogFormat, ADroppedIndexIsDeletedFromWhereTheRowSays) {
   EXPECT_EQ(EncodeDropped(Bytes("ab\0", 3)), FromHex("01616200"));
   EXPECT_FALSE(DecodeDropped("").ok());
   EXPECT_EQ(DecodeDropped(FromHex("02")).code(), Code::kUnsupported);
+}
+
+TEST(Encoding, TableRoundTripsAndRefusesGarbage) {
+  TableDescriptor t;
+  t.id = TableId(100);
+  t.oid = 16384;
+  t.name = "t";
+  t.columns = {{ColumnId(1), "a", 23, -1, true, "1+1", 'd', TableId(101), false},
+               {ColumnId(2), "rowid", 20, -1, true, "", 0, TableId(), true}};
+  t.primary = {IndexId(1), 0, "", true, true, IndexState::kPublic, {{ColumnId(2), false, false}}};
+  t.secondary = {{IndexId(2),
+                  16385,
+                  "t_a_idx",
+                  false,
+                  false,
+                  IndexState::kWriteOnly,
+                  {{ColumnId(1), true, true}}}};
+  t.constraints = {{16386,
+                    "t_a_fkey",
+                    ConstraintType::kForeignKey,
+                    {ColumnId(1)},
+                    IndexId(1),
+                    TableId(100),
+                    {ColumnId(2)},
+                    ForeignKeyAction::kRestrict,
+                    ForeignKeyAction::kNoAction,
+                    ""}};
+  const Bytes bytes = Encode(t);
+  auto decoded = DecodeTable(bytes);
+  ASSERT_TRUE(decoded.ok()) << decoded.status().ToString();
+  EXPECT_EQ(*decoded, t);
+  for (size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(DecodeTable(bytes.substr(0, n)).ok()) << n;
+  EXPECT_FALSE(DecodeTable(bytes + "x").ok());
+  Bytes newer = bytes;
+  newer[0] = 2;
+  EXPECT_EQ(DecodeTable(newer).code(), Code::kUnsupported);
+  std::mt19937 random(5);
+  for (int i = 0; i < 20000; ++i) {
+    Bytes damaged = bytes;
+    for (int k = 0; k < 3; ++k) damaged[random() % damaged.size()] = static_cast<char>(random());
+    auto result = DecodeTable(damaged);  // either is fine; it must not crash, and codecs must hold
+    if (result.ok()) {
+      TableCodec codec(*result);
+    }
+  }
+}
+
+TEST(Encoding, GoldenBytes) {
+  EXPECT_EQ(ToHex(TableKey(TableId(100))), "01000000030000000100000064");
+  EXPECT_EQ(ToHex(NameKey(2200, "t")),
+            "01000000040000000100000898"
+            "74");
+  EXPECT_EQ(ToHex(Encode(SequenceState{2, -1, true})), "010200000000000000ffffffffffffffff01");
+  EXPECT_EQ(ToHex(Encode(NameRow{'i', TableId(100), IndexId(2)})), "01696400000002000000");
+  EXPECT_EQ(ToHex(EncodeCounter(7)), "010700000000000000");
+  SequenceDescriptor s;
+  s.id = TableId(1);
+  s.name = "s";
+  EXPECT_EQ(*DecodeSequence(Encode(s)), s);
+  RoleDescriptor role{7, "r", true, false, true, false, 5, "SCRAM"};
+  EXPECT_EQ(*DecodeRole(Encode(role)), role);
+}
+
+TEST(Encoding, TaggedFieldsRoundTripAndUnknownTagsAreRefused) {
+  TableDescriptor view;
+  view.kind = RelationKind::kView;
+  view.database = 16500;
+  view.columns.resize(2);
+  view.columns[1].comment = "second";
+  view.columns[1].acl = std::vector<AclItem>();
+  view.columns[1].statistics_target = -7;
+  view.view.relations = {{"", "", 16400, {{ColumnId(3), "", true}}}};
+  view.view.populated = false;
+  view.dropped_attnums = {1, 4};
+  EXPECT_EQ(*DecodeTable(Encode(view)), view);
+  EXPECT_FALSE(DecodeTable(Encode(view) + Bytes("\x7f\x00", 2)).ok());
+  TypeDescriptor type;
+  type.labels = {{16401, "", -0.5F, Bytes("\x00\x01", 2)}};
+  type.checks = {{16402, "positive", "(value > 0)", false, ""}};
+  EXPECT_EQ(*DecodeType(Encode(type)), type);
+  RoleDescriptor role;
+  role.valid_until = 0;
+  role.member_of = {{16403, 10, true}};
+  EXPECT_EQ(*DecodeRole(Encode(role)), role);
 }
 
 }  // namespace

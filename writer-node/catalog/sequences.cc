@@ -54,14 +54,17 @@ Result<SequenceState> ReadState(txn::Txn* txn, const SequenceDescriptor& sequenc
   return DecodeSequenceState(*row);
 }
 
+bool HasWritten(txn::Txn* txn, const Bytes& key) {
+  bool written = false;
+  txn->VisitWrites(key, wire::KeyAfter(key),
+                   [&](ByteView, std::optional<ByteView>) { written = true; });
+  return written;
+}
+
 // The sequence was made, or reset, in this very transaction: its state is only there.
 bool StateIsOwn(txn::Txn* txn, const SequenceDescriptor& sequence) {
-  if (txn == nullptr || txn->system_writes() == 0) return false;
-  const Bytes key = SequenceStateKey(sequence.id);
-  bool own = false;
-  txn->VisitWrites(key, wire::KeyAfter(key),
-                   [&](ByteView, std::optional<ByteView>) { own = true; });
-  return own;
+  return txn != nullptr && txn->system_writes() != 0 &&
+         HasWritten(txn, SequenceStateKey(sequence.id));
 }
 
 }  // namespace
@@ -85,6 +88,7 @@ Status Catalog::Refill(const SequenceDescriptor& sequence, SequenceRange* range)
         const Bytes key = SequenceStateKey(sequence.id);
         RETURN_IF_ERROR(txn->Lock(key, wire::AccessKind::kUpdate).status());
         ASSIGN_OR_RETURN(catalog::SequenceState state, ReadState(txn, sequence));
+        RETURN_IF_ERROR(UseSequence(txn, sequence));
         epoch = state.epoch;
         // What is left of the range goes back unless a value was taken since: one writer alone
         // leaves no gaps.
@@ -140,7 +144,9 @@ Status Catalog::SetVal(txn::Txn* txn, const SequenceDescriptor& sequence, int64_
                            std::to_string(sequence.min_value) + ".." +
                            std::to_string(sequence.max_value) + ")");
   }
-  const bool own = StateIsOwn(txn, sequence);
+  // An autonomous transaction would wait for ever for a descriptor that the caller has written.
+  const bool own =
+      StateIsOwn(txn, sequence) || (txn != nullptr && HasWritten(txn, SequenceKey(sequence.id)));
   auto set = [&](txn::Txn* t) -> Status {
     RETURN_IF_ERROR(t->Lock(SequenceStateKey(sequence.id), wire::AccessKind::kUpdate).status());
     ASSIGN_OR_RETURN(const auto row, t->Get(SequenceKey(sequence.id)));
@@ -150,7 +156,7 @@ Status Catalog::SetVal(txn::Txn* txn, const SequenceDescriptor& sequence, int64_
     next.epoch = state.epoch = std::max(next.epoch, state.epoch) + 1;
     state.last_value = value;
     state.is_called = is_called;
-    RETURN_IF_ERROR(t->Put(SequenceKey(sequence.id), Encode(next), wire::AccessKind::kUpdate));
+    RETURN_IF_ERROR(t->Put(SequenceKey(sequence.id), Encode(next), wire::AccessKind::kNoKeyUpdate));
     return t->Put(SequenceStateKey(sequence.id), Encode(state), wire::AccessKind::kUpdate);
   };
   RETURN_IF_ERROR(own ? set(txn) : Autonomous(set, kLockTimeout));
@@ -163,7 +169,24 @@ Status Catalog::SetVal(txn::Txn* txn, const SequenceDescriptor& sequence, int64_
 Result<Catalog::SequenceState> Catalog::ReadSequence(txn::Txn* txn,
                                                      const SequenceDescriptor& sequence) {
   ASSIGN_OR_RETURN(const catalog::SequenceState state, ReadState(txn, sequence));
+  const auto cached = sequence_ranges_.find(sequence.id);
+  if (cached != sequence_ranges_.end() && !sequence.cycle) {
+    const SequenceRange& range = *cached->second;
+    const bool newest =
+        range.left > 0 && range.epoch == state.epoch &&
+        state.last_value == range.next + static_cast<int64_t>(range.left - 1) * sequence.increment;
+    if (newest) return SequenceState{range.next - sequence.increment, true};
+  }
   return SequenceState{state.last_value, state.is_called};
+}
+
+Result<Catalog::SequenceState> Catalog::TakeOverSequence(txn::Txn* txn,
+                                                         const SequenceDescriptor& sequence) {
+  ASSIGN_OR_RETURN(const SequenceState state, ReadSequence(txn, sequence));
+  // No fiber runs in between, so no value above the one that was read leaves the range.
+  const auto cached = sequence_ranges_.find(sequence.id);
+  if (cached != sequence_ranges_.end()) cached->second->left = 0;
+  return state;
 }
 
 }  // namespace borealis::catalog

@@ -227,6 +227,7 @@ Result<SnapshotPtr> CatalogSnapshot::With(const std::vector<Change>& changes) co
   next->number = ++last_number;
   next->views.clear();
   for (const Change& change : changes) RETURN_IF_ERROR(next->Apply(change));
+  LinkTypes(next);
   return ViewOf(next, database_->oid);
 }
 

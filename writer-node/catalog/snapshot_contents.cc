@@ -104,6 +104,7 @@ void Set(Oid oid, const TypePtr& type, DatabaseContents* in) {
   if (type != nullptr) {
     in->types_by_name.Put({type->schema, type->name}, oid);
     in->types_by_array.Put(type->array_oid, oid);
+    in->types_in_use.Put(type->base_type_oid, true);
   }
   PutOrErase(&in->types, oid, type);
 }
@@ -130,6 +131,24 @@ Result<std::shared_ptr<const T>> DecodeRow(std::optional<ByteView> value,
   return std::make_shared<const T>(std::move(decoded));
 }
 
+// Each NoteStale() records which links a change makes stale, given the contents before it.
+void NoteStale(const TableDescriptor& table, const DatabaseContents& in,
+               ClusterContents::StaleLinks* stale) {
+  stale->tables.push_back(table.id);
+  stale->all |= in.types_in_use.Find(table.RowTypeOid()) != nullptr ||
+                in.types_in_use.Find(table.RowArrayOid()) != nullptr;
+}
+void NoteStale(const TypeDescriptor& type, const DatabaseContents& in,
+               ClusterContents::StaleLinks* stale) {
+  stale->all |= in.types.Find(type.oid) != nullptr;
+}
+void NoteStale(const CollationDescriptor&, const DatabaseContents&,
+               ClusterContents::StaleLinks* stale) {
+  stale->all = true;
+}
+void NoteStale(const SequenceDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
+void NoteStale(const SchemaDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
+
 // Applies the change of an object that belongs to one database.
 template <typename T>
 Status ApplyInDatabase(const CatalogSnapshot::Change& change, uint32_t id,
@@ -155,6 +174,7 @@ Status ApplyInDatabase(const CatalogSnapshot::Change& change, uint32_t id,
     cluster->contents.Erase(database);
     contents = std::make_shared<DatabaseContents>(*held);
   }
+  if (object != nullptr) NoteStale(*object, *contents, &cluster->stale_links[database]);
   Set(id, object, contents.get());
   const bool empty = contents->schemas.begin() == contents->schemas.end() &&
                      contents->tables.begin() == contents->tables.end() &&

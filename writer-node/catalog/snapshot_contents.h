@@ -32,6 +32,8 @@ struct DatabaseContents {
   SharedMap<Name, Oid> types_by_name;
   SharedMap<Oid, Oid> types_by_array;
   SharedMap<std::string, Oid> schemas_by_name;
+  // The user-defined types that a column or domain has, or once had.
+  SharedMap<Oid, bool> types_in_use;
   // By referenced table and child: positions in the child's constraints.
   SharedMap<std::pair<TableId, TableId>, std::vector<size_t>> foreign_keys;
 };
@@ -39,6 +41,13 @@ struct DatabaseContents {
 struct ClusterContents {
   // Applies one changed row of the system keyspace. Requires that no snapshot shows `this` yet.
   Status Apply(const CatalogSnapshot::Change& change);
+
+  // The tables of one database whose TypeLinks the applied changes have made stale.
+  struct StaleLinks {
+    bool all = false;
+    std::vector<TableId> tables;
+  };
+  std::map<Oid, StaleLinks> stale_links;
 
   uint64_t number = 0;
   SharedMap<Oid, RolePtr> roles;
@@ -51,5 +60,8 @@ struct ClusterContents {
   // The snapshots that were handed out, by database.
   mutable std::map<Oid, std::weak_ptr<const CatalogSnapshot>> views;
 };
+
+// Sets the links of the tables in cluster->stale_links, and empties that.
+void LinkTypes(const std::shared_ptr<ClusterContents>& cluster);
 
 }  // namespace borealis::catalog

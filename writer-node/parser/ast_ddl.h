@@ -30,12 +30,12 @@ struct SequenceOptions {
   std::optional<bool> cycle;
   std::optional<TypeName> type;
   std::optional<QualifiedName> owned_by;  // {"none"} for OWNED BY NONE
+  std::optional<RelationName> name;       // SEQUENCE NAME of an identity column
 };
 struct ConstraintDef {
   ConstraintKind kind = ConstraintKind::kNotNull;
   std::string name;                    // CONSTRAINT name; "" when absent
   ExprPtr expr;                        // kDefault, kCheck, kGenerated
-  std::string expr_text;               // its source text, for the catalog
   std::vector<std::string> columns;    // kPrimaryKey, kUnique, kForeignKey at table level
   std::vector<std::string> including;  // INCLUDE (...)
   std::string using_index;             // USING INDEX name
@@ -47,7 +47,9 @@ struct ConstraintDef {
   std::vector<std::string> ref_columns;  // empty: the primary key
   ForeignAction on_delete = ForeignAction::kNoAction;
   ForeignAction on_update = ForeignAction::kNoAction;
+  std::vector<std::string> delete_set_columns;  // ON DELETE SET NULL (...)
   bool match_full = false;
+  bool no_inherit = false;
   bool identity_always = false;  // kIdentity: ALWAYS, else BY DEFAULT
   SequenceOptions sequence;      // kIdentity
   std::vector<Option> options;   // WITH (fillfactor = n)
@@ -62,23 +64,50 @@ struct ColumnDef {
   int location = -1;
 };
 
+// LIKE table INCLUDING ... in CREATE TABLE.
+struct LikeClause {
+  RelationName table;
+  size_t position = 0;  // how many column definitions precede it
+  bool comments = false;
+  bool constraints = false;
+  bool defaults = false;
+  bool generated = false;
+  bool identity = false;
+  bool indexes = false;
+};
+
+enum class OnCommitAction : uint8_t { kNone, kPreserveRows, kDeleteRows, kDrop };
+
 struct CreateTableStmt final : Statement {
   CreateTableStmt() : Statement(StatementKind::kCreateTable) {}
   RelationName table;
   bool if_not_exists = false;
-  bool unlogged = false;  // the same as a logged table here: stronger than asked
+  OnCommitAction on_commit = OnCommitAction::kNone;
+  std::vector<LikeClause> likes;
   std::vector<ColumnDef> columns;
   std::vector<ConstraintDef> constraints;
   std::vector<Option> options;
 };
 
-enum class ObjectKind : uint8_t { kTable, kIndex, kSequence };
+enum class ObjectKind : uint8_t {
+  kTable,
+  kIndex,
+  kSequence,
+  kView,
+  kMaterializedView,
+  kType,
+  kDomain,
+  kCollation,
+  kSchema
+};
+
 struct DropStmt final : Statement {
   DropStmt() : Statement(StatementKind::kDrop) {}
   ObjectKind object = ObjectKind::kTable;
   std::vector<RelationName> names;
   bool if_exists = false;
   bool cascade = false;
+  bool concurrently = false;
 };
 
 enum class AlterAction : uint8_t {
@@ -92,8 +121,21 @@ enum class AlterAction : uint8_t {
   kSetNotNull,
   kDropNotNull,
   kAlterType,
-  kSetOptions,  // SET (fillfactor = n), RESET (...)
+  kSetOptions,  // SET (fillfactor = n)
+  kResetOptions,
   kOwner,
+  kAlterConstraint,
+  kAddIdentity,
+  kSetIdentity,
+  kDropIdentity,
+  kDropExpression,
+  kSetStatistics,
+  kSetStorage,
+  kSetLogged,
+  kSetUnlogged,
+  kCluster,  // CLUSTER ON name, SET WITHOUT CLUSTER
+  kReplicaIdentity,
+  kAlreadySo,  // asks for what always holds: SET WITHOUT OIDS, DISABLE ROW LEVEL SECURITY
 };
 struct AlterCommand {
   AlterAction action = AlterAction::kAddColumn;
@@ -102,24 +144,28 @@ struct AlterCommand {
   bool if_not_exists = false;
   bool cascade = false;
   ColumnDef column;          // kAddColumn; kAlterType: the type
-  ConstraintDef constraint;  // kAddConstraint
+  ConstraintDef constraint;  // kAddConstraint, kAlterConstraint, kAddIdentity, kSetIdentity
   ExprPtr expr;              // kSetDefault; kAlterType: USING
-  std::string expr_text;
   std::vector<Option> options;
-  std::string owner;
+  std::string owner;                    // "" for CURRENT_USER
+  std::optional<bool> identity_always;  // kSetIdentity
+  int32_t number = 0;                   // kSetStatistics; kReplicaIdentity: its letter
+  std::string storage;                  // kSetStorage
 };
 struct AlterTableStmt final : Statement {
   AlterTableStmt() : Statement(StatementKind::kAlterTable) {}
+  ObjectKind object = ObjectKind::kTable;  // also ALTER INDEX, VIEW, SEQUENCE and TYPE
   RelationName table;
   bool if_exists = false;
   std::vector<AlterCommand> commands;
 };
 
-enum class RenameKind : uint8_t { kTable, kIndex, kSequence, kColumn, kConstraint };
+enum class RenameKind : uint8_t { kObject, kColumn, kConstraint };
 struct RenameStmt final : Statement {
   RenameStmt() : Statement(StatementKind::kRename) {}
-  RenameKind what = RenameKind::kTable;
-  RelationName table;
+  ObjectKind object = ObjectKind::kTable;
+  RenameKind what = RenameKind::kObject;
+  RelationName table;    // the object, of whatever kind
   std::string old_name;  // kColumn, kConstraint
   std::string new_name;
   bool if_exists = false;
@@ -167,6 +213,100 @@ struct TruncateStmt final : Statement {
   std::vector<RelationName> tables;
   bool restart_identity = false;
   bool cascade = false;
+};
+
+struct SetSchemaStmt final : Statement {
+  SetSchemaStmt() : Statement(StatementKind::kSetSchema) {}
+  ObjectKind object = ObjectKind::kTable;
+  RelationName name;
+  std::string schema;
+  bool if_exists = false;
+};
+
+struct CreateSchemaStmt final : Statement {
+  CreateSchemaStmt() : Statement(StatementKind::kCreateSchema) {}
+  std::string name;   // "" names it after its owner
+  std::string owner;  // "" for the current role
+  bool if_not_exists = false;
+  std::vector<StatementPtr> elements;
+};
+
+struct CreateViewStmt final : Statement {
+  CreateViewStmt() : Statement(StatementKind::kCreateView) {}
+  RelationName name;
+  std::vector<std::string> columns;
+  SelectPtr query;
+  bool replace = false;
+  std::vector<Option> options;  // with check_option
+};
+
+// CREATE TABLE AS, SELECT INTO and CREATE MATERIALIZED VIEW.
+struct CreateTableAsStmt final : Statement {
+  CreateTableAsStmt() : Statement(StatementKind::kCreateTableAs) {}
+  RelationName name;
+  std::vector<std::string> columns;
+  SelectPtr query;
+  bool materialized = false;
+  bool with_data = true;
+  bool if_not_exists = false;
+  OnCommitAction on_commit = OnCommitAction::kNone;
+  std::vector<Option> options;
+};
+
+struct RefreshViewStmt final : Statement {
+  RefreshViewStmt() : Statement(StatementKind::kRefreshView) {}
+  RelationName name;
+  bool with_data = true;
+  bool concurrently = false;
+};
+
+struct CreateEnumStmt final : Statement {
+  CreateEnumStmt() : Statement(StatementKind::kCreateEnum) {}
+  RelationName name;
+  std::vector<std::string> labels;
+};
+
+struct AlterEnumStmt final : Statement {
+  AlterEnumStmt() : Statement(StatementKind::kAlterEnum) {}
+  RelationName name;
+  std::string label;
+  std::optional<std::string> old_label;  // RENAME VALUE; absent for ADD VALUE
+  std::optional<std::string> neighbor;
+  bool after = true;
+  bool if_not_exists = false;
+};
+
+struct CreateDomainStmt final : Statement {
+  CreateDomainStmt() : Statement(StatementKind::kCreateDomain) {}
+  RelationName name;
+  ColumnDef definition;  // has no name
+};
+
+struct AlterDomainStmt final : Statement {
+  AlterDomainStmt() : Statement(StatementKind::kAlterDomain) {}
+  RelationName name;
+  AlterCommand command;
+};
+
+struct CreateCompositeStmt final : Statement {
+  CreateCompositeStmt() : Statement(StatementKind::kCreateComposite) {}
+  RelationName name;
+  std::vector<ColumnDef> columns;
+};
+
+struct CreateCollationStmt final : Statement {
+  CreateCollationStmt() : Statement(StatementKind::kCreateCollation) {}
+  RelationName name;
+  bool if_not_exists = false;
+  QualifiedName from;  // empty: defined by the options
+  std::vector<Option> options;
+};
+
+struct ReindexStmt final : Statement {
+  ReindexStmt() : Statement(StatementKind::kReindex) {}
+  std::optional<ObjectKind> object;  // index, table or schema; absent: the database
+  RelationName name;
+  bool concurrently = false;
 };
 
 }  // namespace borealis::parser

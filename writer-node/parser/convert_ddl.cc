@@ -1,9 +1,10 @@
+// Converts the statements that create tables, indexes and sequences.
 #include <algorithm>
 #include <charconv>
+#include <set>
 
-#include "writer-node/parser/deparse.h"
 // After the C++ headers: it includes PostgreSQL's.
-#include "writer-node/parser/convert.h"
+#include "writer-node/parser/convert_schema.h"
 
 namespace borealis::parser {
 namespace {
@@ -43,16 +44,39 @@ NullsOrder ConvertNulls(::SortByNulls nulls) {
              : (nulls == SORTBY_NULLS_LAST ? NullsOrder::kLast : NullsOrder::kDefault);
 }
 
-// {"a"}, {"s", "a"} or {"c", "s", "a"} as a relation.
-RelationName RelationOf(const ::List* list) {
-  QualifiedName parts = ConvertName(list);
-  if (parts.size() > 3) {
-    Fail("42601", "improper qualified name (too many dotted names): " + NameText(parts));
+// Applies DEFERRABLE and its like, which the grammar lists as constraints of their own.
+void ApplyAttribute(const ::Constraint* attribute, std::vector<ConstraintDef>* constraints) {
+  const ::ConstrType type = attribute->contype;
+  const ConstraintKind kind =
+      constraints->empty() ? ConstraintKind::kNull : constraints->back().kind;
+  if (kind != ConstraintKind::kPrimaryKey && kind != ConstraintKind::kUnique &&
+      kind != ConstraintKind::kForeignKey) {
+    const char* clause = type == CONSTR_ATTR_DEFERRABLE       ? "DEFERRABLE"
+                         : type == CONSTR_ATTR_NOT_DEFERRABLE ? "NOT DEFERRABLE"
+                         : type == CONSTR_ATTR_DEFERRED       ? "INITIALLY DEFERRED"
+                                                              : "INITIALLY IMMEDIATE";
+    Fail("42601", std::string("misplaced ") + clause + " clause", attribute->location);
   }
-  RelationName out;
-  out.name = parts.back();
-  if (parts.size() > 1) out.schema = parts[parts.size() - 2];
-  if (parts.size() > 2) out.catalog = parts[0];
+  ConstraintDef& last = constraints->back();
+  if (type == CONSTR_ATTR_DEFERRED) last.initially_deferred = true;
+  if (type == CONSTR_ATTR_DEFERRED || type == CONSTR_ATTR_DEFERRABLE) last.deferrable = true;
+}
+
+bool IsAttribute(const ::Constraint* node) {
+  return node->contype == CONSTR_ATTR_DEFERRABLE || node->contype == CONSTR_ATTR_NOT_DEFERRABLE ||
+         node->contype == CONSTR_ATTR_DEFERRED || node->contype == CONSTR_ATTR_IMMEDIATE;
+}
+
+LikeClause ConvertLike(const ::TableLikeClause* node, size_t position) {
+  LikeClause out;
+  out.table = ConvertRelation(node->relation);
+  out.position = position;
+  out.comments = (node->options & CREATE_TABLE_LIKE_COMMENTS) != 0;
+  out.constraints = (node->options & CREATE_TABLE_LIKE_CONSTRAINTS) != 0;
+  out.defaults = (node->options & CREATE_TABLE_LIKE_DEFAULTS) != 0;
+  out.generated = (node->options & CREATE_TABLE_LIKE_GENERATED) != 0;
+  out.identity = (node->options & CREATE_TABLE_LIKE_IDENTITY) != 0;
+  out.indexes = (node->options & CREATE_TABLE_LIKE_INDEXES) != 0;
   return out;
 }
 
@@ -81,8 +105,12 @@ std::vector<Option> Converter::ConvertOptions(const ::List* list) {
 
 SequenceOptions Converter::ConvertSequenceOptions(const ::List* options) {
   SequenceOptions out;
+  std::set<std::string> seen;
   ForEach<::DefElem>(options, [&](const ::DefElem* option) {
     const std::string name = Text(option->defname);
+    if (!seen.insert(name).second) {
+      Fail("42601", "conflicting or redundant options", option->location);
+    }
     if (name == "start") {
       out.start = IntegerOption(option);
     } else if (name == "increment") {
@@ -104,7 +132,9 @@ SequenceOptions Converter::ConvertSequenceOptions(const ::List* options) {
       out.type = ConvertType(As<::TypeName>(option->arg));
     } else if (name == "owned_by") {
       out.owned_by = ConvertName(As<::List>(option->arg));
-    } else {
+    } else if (name == "sequence_name") {
+      out.name = ConvertObjectName(As<::List>(option->arg));
+    } else if (name != "generated") {  // read by ALTER COLUMN ... SET GENERATED
       Unsupported("the sequence option " + name, option->location);
     }
   });
@@ -119,12 +149,12 @@ ConstraintDef Converter::ConvertConstraint(const ::Constraint* node) {
   out.initially_deferred = node->initdeferred;
   out.not_valid = node->skip_validation;
   out.expr = OptionalExpression(node->raw_expr);
-  if (out.expr != nullptr) out.expr_text = ExprText(*out.expr);
+  out.no_inherit = node->is_no_inherit;
   out.columns = ConvertStrings(node->keys);
   out.including = ConvertStrings(node->including);
   out.using_index = Text(node->indexname);
   out.nulls_not_distinct = node->nulls_not_distinct;
-  if (node->indexspace != nullptr) Unsupported("TABLESPACE", node->location);
+  CheckTablespace(node->indexspace);
   switch (node->contype) {
     case CONSTR_NULL:
       out.kind = ConstraintKind::kNull;
@@ -174,9 +204,7 @@ void Converter::ConvertForeignKey(const ::Constraint* node, ConstraintDef* out) 
   out->on_update = ConvertAction(node->fk_upd_action);
   out->match_full = node->fk_matchtype == FKCONSTR_MATCH_FULL;
   if (node->fk_matchtype == FKCONSTR_MATCH_PARTIAL) Unsupported("MATCH PARTIAL", node->location);
-  if (node->fk_del_set_cols != nullptr) {
-    Unsupported("a column list of ON DELETE SET", node->location);
-  }
+  out->delete_set_columns = ConvertStrings(node->fk_del_set_cols);
 }
 
 ColumnDef Converter::ConvertColumn(const ::ColumnDef* node) {
@@ -189,15 +217,10 @@ ColumnDef Converter::ConvertColumn(const ::ColumnDef* node) {
   if (node->fdwoptions != nullptr) Unsupported("OPTIONS of a column", node->location);
   if (node->collClause != nullptr) out.collation = ConvertName(node->collClause->collname);
   ForEach<::Constraint>(node->constraints, [&](const ::Constraint* constraint) {
-    switch (constraint->contype) {
-      case CONSTR_ATTR_DEFERRABLE:
-      case CONSTR_ATTR_DEFERRED:
-        Unsupported("a deferrable constraint", constraint->location);
-      case CONSTR_ATTR_NOT_DEFERRABLE:
-      case CONSTR_ATTR_IMMEDIATE:
-        return;  // what every constraint is anyway
-      default:
-        out.constraints.push_back(ConvertConstraint(constraint));
+    if (IsAttribute(constraint)) {
+      ApplyAttribute(constraint, &out.constraints);
+    } else {
+      out.constraints.push_back(ConvertConstraint(constraint));
     }
   });
   return out;
@@ -206,14 +229,13 @@ ColumnDef Converter::ConvertColumn(const ::ColumnDef* node) {
 StatementPtr Converter::ConvertCreateTable(const ::CreateStmt* node) {
   auto out = std::make_unique<CreateTableStmt>();
   out->table = ConvertRelation(node->relation);
-  out->unlogged = node->relation->relpersistence == RELPERSISTENCE_UNLOGGED;
   out->if_not_exists = node->if_not_exists;
   if (node->partspec != nullptr) Unsupported("PARTITION BY", out->table.location);
   if (node->partbound != nullptr) Unsupported("PARTITION OF", out->table.location);
   if (node->inhRelations != nullptr) Unsupported("INHERITS", out->table.location);
   if (node->ofTypename != nullptr) Unsupported("CREATE TABLE ... OF", out->table.location);
-  if (node->oncommit != ONCOMMIT_NOOP) Unsupported("ON COMMIT", out->table.location);
-  if (node->tablespacename != nullptr) Unsupported("TABLESPACE", out->table.location);
+  out->on_commit = ConvertOnCommit(node->oncommit);
+  CheckTablespace(node->tablespacename);
   if (node->accessMethod != nullptr && Text(node->accessMethod) != "heap") {
     Unsupported("USING " + Text(node->accessMethod), out->table.location);
   }
@@ -226,139 +248,10 @@ StatementPtr Converter::ConvertCreateTable(const ::CreateStmt* node) {
         out->constraints.push_back(ConvertConstraint(As<::Constraint>(element)));
         break;
       default:
-        Unsupported("CREATE TABLE ... (LIKE ...)", out->table.location);
+        out->likes.push_back(ConvertLike(As<::TableLikeClause>(element), out->columns.size()));
     }
   });
   out->options = ConvertOptions(node->options);
-  return out;
-}
-
-StatementPtr Converter::ConvertDrop(const ::DropStmt* node) {
-  auto out = std::make_unique<DropStmt>();
-  switch (node->removeType) {
-    case OBJECT_TABLE:
-      out->object = ObjectKind::kTable;
-      break;
-    case OBJECT_INDEX:
-      out->object = ObjectKind::kIndex;
-      break;
-    case OBJECT_SEQUENCE:
-      out->object = ObjectKind::kSequence;
-      break;
-    default:
-      Unsupported("DROP of this kind of object");
-  }
-  ForEach<::List>(node->objects,
-                  [&](const ::List* name) { out->names.push_back(RelationOf(name)); });
-  out->if_exists = node->missing_ok;
-  out->cascade = node->behavior == DROP_CASCADE;
-  return out;
-}
-
-StatementPtr Converter::ConvertAlterTable(const ::AlterTableStmt* node) {
-  if (node->objtype != OBJECT_TABLE) {
-    Unsupported(node->objtype == OBJECT_INDEX ? "ALTER INDEX" : "ALTER of this kind of object");
-  }
-  auto out = std::make_unique<AlterTableStmt>();
-  out->table = ConvertRelation(node->relation);
-  out->if_exists = node->missing_ok;
-  ForEach<::AlterTableCmd>(node->cmds, [&](const ::AlterTableCmd* command) {
-    out->commands.push_back(ConvertAlterCommand(command));
-  });
-  return out;
-}
-
-AlterCommand Converter::ConvertAlterCommand(const ::AlterTableCmd* node) {
-  AlterCommand out;
-  out.name = Text(node->name);
-  out.cascade = node->behavior == DROP_CASCADE;
-  switch (node->subtype) {
-    case AT_AddColumn:
-      out.action = AlterAction::kAddColumn;
-      out.column = ConvertColumn(As<::ColumnDef>(node->def));
-      out.if_not_exists = node->missing_ok;
-      break;
-    case AT_DropColumn:
-      out.action = AlterAction::kDropColumn;
-      out.if_exists = node->missing_ok;
-      break;
-    case AT_AddConstraint:
-      out.action = AlterAction::kAddConstraint;
-      out.constraint = ConvertConstraint(As<::Constraint>(node->def));
-      break;
-    case AT_DropConstraint:
-      out.action = AlterAction::kDropConstraint;
-      out.if_exists = node->missing_ok;
-      break;
-    case AT_ValidateConstraint:
-      out.action = AlterAction::kValidateConstraint;
-      break;
-    case AT_ColumnDefault:
-      out.action = node->def == nullptr ? AlterAction::kDropDefault : AlterAction::kSetDefault;
-      out.expr = OptionalExpression(node->def);
-      if (out.expr != nullptr) out.expr_text = ExprText(*out.expr);
-      break;
-    case AT_SetNotNull:
-      out.action = AlterAction::kSetNotNull;
-      break;
-    case AT_DropNotNull:
-      out.action = AlterAction::kDropNotNull;
-      break;
-    case AT_AlterColumnType: {
-      auto* column = As<::ColumnDef>(node->def);
-      out.action = AlterAction::kAlterType;
-      out.column.name = out.name;
-      out.column.type = ConvertType(column->typeName);
-      if (column->collClause != nullptr) {
-        out.column.collation = ConvertName(column->collClause->collname);
-      }
-      out.expr = OptionalExpression(column->raw_default);
-      break;
-    }
-    case AT_SetRelOptions:
-    case AT_ResetRelOptions:
-      out.action = AlterAction::kSetOptions;
-      out.options = ConvertOptions(As<::List>(node->def));
-      break;
-    case AT_ChangeOwner:
-      if (node->newowner->roletype != ROLESPEC_CSTRING) Unsupported("OWNER TO CURRENT_USER");
-      out.action = AlterAction::kOwner;
-      out.owner = Text(node->newowner->rolename);
-      break;
-    default:
-      Unsupported("this form of ALTER TABLE");
-  }
-  return out;
-}
-
-StatementPtr Converter::ConvertRename(const ::RenameStmt* node) {
-  auto out = std::make_unique<RenameStmt>();
-  switch (node->renameType) {
-    case OBJECT_TABLE:
-      out->what = RenameKind::kTable;
-      break;
-    case OBJECT_INDEX:
-      out->what = RenameKind::kIndex;
-      break;
-    case OBJECT_SEQUENCE:
-      out->what = RenameKind::kSequence;
-      break;
-    case OBJECT_COLUMN:
-      out->what = RenameKind::kColumn;
-      break;
-    case OBJECT_TABCONSTRAINT:
-      out->what = RenameKind::kConstraint;
-      break;
-    default:
-      Unsupported("ALTER ... RENAME of this kind of object");
-  }
-  if (out->what == RenameKind::kColumn && node->relationType != OBJECT_TABLE) {
-    Unsupported("ALTER ... RENAME COLUMN of this kind of object");
-  }
-  out->table = ConvertRelation(node->relation);
-  out->old_name = Text(node->subname);
-  out->new_name = Text(node->newname);
-  out->if_exists = node->missing_ok;
   return out;
 }
 
@@ -367,13 +260,14 @@ StatementPtr Converter::ConvertIndex(const ::IndexStmt* node) {
   out->name = Text(node->idxname);
   out->table = ConvertRelation(node->relation);
   out->method = Text(node->accessMethod);
-  if (node->tableSpace != nullptr) Unsupported("TABLESPACE", out->table.location);
+  CheckTablespace(node->tableSpace);
   ForEach<::IndexElem>(node->indexParams, [&](const ::IndexElem* element) {
     IndexElement e;
     e.column = Text(element->name);
     e.expr = OptionalExpression(element->expr);
     e.descending = element->ordering == SORTBY_DESC;
     e.nulls = ConvertNulls(element->nulls_ordering);
+    if (element->opclassopts != nullptr) Unsupported("a parameter of an operator class");
     e.opclass = ConvertName(element->opclass);
     e.collation = ConvertName(element->collation);
     out->elements.push_back(std::move(e));
@@ -424,7 +318,6 @@ StatementPtr Converter::ConvertDdl(const ::Node* node) {
     case T_CreateStmt:
       return ConvertCreateTable(As<::CreateStmt>(node));
     case T_DropStmt:
-      if (UnsupportedStatementName(node) != "DROP") Unsupported(UnsupportedStatementName(node));
       return ConvertDrop(As<::DropStmt>(node));
     case T_AlterTableStmt:
       return ConvertAlterTable(As<::AlterTableStmt>(node));
@@ -439,7 +332,7 @@ StatementPtr Converter::ConvertDdl(const ::Node* node) {
     case T_TruncateStmt:
       return ConvertTruncate(As<::TruncateStmt>(node));
     default:
-      return nullptr;
+      return ConvertSchemaStatement(*this, node);
   }
 }
 

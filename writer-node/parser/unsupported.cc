@@ -1,10 +1,9 @@
 // The names of the statements that the grammar knows and we do not support.
-#include "writer-node/parser/convert.h"
+#include "writer-node/parser/convert_schema.h"
 
 namespace borealis::parser {
-namespace {
 
-const char* ObjectName(::ObjectType type) {
+const char* ObjectTypeName(::ObjectType type) {
   switch (type) {
     case OBJECT_VIEW:
       return "VIEW";
@@ -56,10 +55,30 @@ const char* ObjectName(::ObjectType type) {
       return "LANGUAGE";
     case OBJECT_ACCESS_METHOD:
       return "ACCESS METHOD";
+    case OBJECT_OPCLASS:
+      return "OPERATOR CLASS";
+    case OBJECT_OPFAMILY:
+      return "OPERATOR FAMILY";
+    case OBJECT_TSCONFIGURATION:
+      return "TEXT SEARCH CONFIGURATION";
+    case OBJECT_TSDICTIONARY:
+      return "TEXT SEARCH DICTIONARY";
+    case OBJECT_TSPARSER:
+      return "TEXT SEARCH PARSER";
+    case OBJECT_TSTEMPLATE:
+      return "TEXT SEARCH TEMPLATE";
+    case OBJECT_TABLESPACE:
+      return "TABLESPACE";
+    case OBJECT_SUBSCRIPTION:
+      return "SUBSCRIPTION";
+    case OBJECT_TRANSFORM:
+      return "TRANSFORM";
     default:
       return "of this kind of object";
   }
 }
+
+namespace {
 
 struct Name {
   ::NodeTag tag;
@@ -71,10 +90,6 @@ constexpr Name kNames[] = {
     {T_AlterFunctionStmt, "ALTER FUNCTION"},
     {T_DoStmt, "DO"},
     {T_CallStmt, "CALL"},
-    {T_ViewStmt, "CREATE VIEW"},
-    {T_CreateTableAsStmt, "CREATE TABLE AS"},
-    {T_RefreshMatViewStmt, "REFRESH MATERIALIZED VIEW"},
-    {T_CreateSchemaStmt, "CREATE SCHEMA"},
     {T_CreatedbStmt, "CREATE DATABASE"},
     {T_DropdbStmt, "DROP DATABASE"},
     {T_AlterDatabaseStmt, "ALTER DATABASE"},
@@ -83,14 +98,8 @@ constexpr Name kNames[] = {
     {T_CreateTrigStmt, "CREATE TRIGGER"},
     {T_CreateEventTrigStmt, "CREATE EVENT TRIGGER"},
     {T_CreatePLangStmt, "CREATE LANGUAGE"},
-    {T_CreateExtensionStmt, "CREATE EXTENSION"},
     {T_AlterExtensionStmt, "ALTER EXTENSION"},
-    {T_CreateDomainStmt, "CREATE DOMAIN"},
-    {T_AlterDomainStmt, "ALTER DOMAIN"},
-    {T_CreateEnumStmt, "CREATE TYPE ... AS ENUM"},
-    {T_AlterEnumStmt, "ALTER TYPE"},
     {T_CreateRangeStmt, "CREATE TYPE ... AS RANGE"},
-    {T_CompositeTypeStmt, "CREATE TYPE"},
     {T_AlterTypeStmt, "ALTER TYPE"},
     {T_RuleStmt, "CREATE RULE"},
     {T_NotifyStmt, "NOTIFY"},
@@ -99,7 +108,6 @@ constexpr Name kNames[] = {
     {T_ClusterStmt, "CLUSTER"},
     {T_LockStmt, "LOCK TABLE"},
     {T_ConstraintsSetStmt, "SET CONSTRAINTS"},
-    {T_ReindexStmt, "REINDEX"},
     {T_CommentStmt, "COMMENT"},
     {T_SecLabelStmt, "SECURITY LABEL"},
     {T_GrantStmt, "GRANT or REVOKE"},
@@ -116,7 +124,6 @@ constexpr Name kNames[] = {
     {T_CreateTableSpaceStmt, "CREATE TABLESPACE"},
     {T_DropTableSpaceStmt, "DROP TABLESPACE"},
     {T_AlterTableMoveAllStmt, "ALTER ... ALL IN TABLESPACE"},
-    {T_AlterObjectSchemaStmt, "ALTER ... SET SCHEMA"},
     {T_AlterObjectDependsStmt, "ALTER ... DEPENDS ON"},
     {T_AlterOwnerStmt, "ALTER ... OWNER TO of this kind of object"},
     {T_AlterSystemStmt, "ALTER SYSTEM"},
@@ -145,19 +152,9 @@ constexpr Name kNames[] = {
 
 }  // namespace
 
-// For DROP of what we have, exactly "DROP".
 std::string UnsupportedStatementName(const ::Node* node) {
-  if (Tag(node) == T_DropStmt) {
-    const ::ObjectType type = As<::DropStmt>(node)->removeType;
-    if (type == OBJECT_TABLE || type == OBJECT_INDEX || type == OBJECT_SEQUENCE) return "DROP";
-    return std::string("DROP ") + ObjectName(type);
-  }
   if (Tag(node) == T_DefineStmt) {
-    return std::string("CREATE ") + ObjectName(As<::DefineStmt>(node)->kind);
-  }
-  if (Tag(node) == T_CreateTableAsStmt &&
-      As<::CreateTableAsStmt>(node)->objtype == OBJECT_MATVIEW) {
-    return "CREATE MATERIALIZED VIEW";
+    return std::string("CREATE ") + ObjectTypeName(As<::DefineStmt>(node)->kind);
   }
   for (const Name& entry : kNames) {
     if (entry.tag == Tag(node)) return entry.name;

@@ -1,16 +1,16 @@
+// Tests the catalog, its sequences and its sweeper under DDL from two writers.
 #include "writer-node/catalog/catalog.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <random>
 #include <set>
 
-#include "writer-node/catalog/ddl.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/catalog/sweeper.h"
 #include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/ddl/testing/test_host.h"
 #include "writer-node/fake_storage/fake_storage.h"
 
 namespace borealis::catalog {
@@ -35,16 +35,17 @@ struct Writer {
     txn->BeginStatement();
     return txn;
   }
-  // Runs one DDL in a transaction of its own; "" or the SQLSTATE.
-  std::string Run(const std::function<Status(Ddl*)>& body) {
+  // Runs DDL in the transaction; returns "" or the SQLSTATE.
+  std::string RunIn(const std::unique_ptr<txn::Txn>& txn, std::string_view text) {
+    const auto result = ddl::TestHost(&catalog, txn.get()).Run(text);
+    last_error = result.status().message();
+    last_detail = result.status().detail();
+    return result.ok() ? "" : std::string(result.sqlstate());
+  }
+  // Does the same in a transaction of its own.
+  std::string Run(std::string_view text) {
     auto txn = Begin();
-    Ddl ddl(&catalog, txn.get());
-    const Status status = body(&ddl);
-    if (!status.ok()) {
-      last_error = status.message();
-      last_detail = ddl.detail();
-      return ddl.sqlstate() != "00000" ? ddl.sqlstate() : status.ToString();
-    }
+    if (std::string sqlstate = RunIn(txn, text); !sqlstate.empty()) return sqlstate;
     auto committed = txn->Commit();
     return committed.ok() ? "" : committed.status().ToString();
   }
@@ -84,18 +85,10 @@ struct Writer {
   std::string last_detail;
 };
 
-NewTable Accounts() {
-  NewTable table;
-  table.name = "accounts";
-  table.columns = {{.name = "id", .type_oid = sql::oid::kInt4},
-                   {.name = "owner", .type_oid = sql::oid::kText, .not_null = true},
-                   {.name = "balance", .type_oid = sql::oid::kInt8, .default_sql = "0"}};
-  return table;
-}
-
-Status Create(Ddl* ddl, const NewTable& table) {
-  return ddl->CreateTable(table).status();
-}
+constexpr char kAccounts[] =
+    "CREATE TABLE accounts (id int, owner text NOT NULL, balance bigint DEFAULT 0)";
+constexpr char kParent[] = "CREATE TABLE parent (id int PRIMARY KEY)";
+constexpr char kChild[] = "CREATE TABLE child (id serial PRIMARY KEY, p int REFERENCES parent)";
 
 void InCluster(const std::function<void(FakeCluster&, Writer&, Writer&)>& body) {
   RunInFiber([&](env::Loop& loop) {
@@ -105,67 +98,6 @@ void InCluster(const std::function<void(FakeCluster&, Writer&, Writer&)>& body) 
     b.Start();
     body(cluster, a, b);
   });
-}
-
-TEST(Encoding, TableRoundTripsAndRefusesGarbage) {
-  TableDescriptor t;
-  t.id = TableId(100);
-  t.oid = 16384;
-  t.name = "t";
-  t.columns = {{ColumnId(1), "a", 23, -1, true, "1+1", 'd', TableId(101), false},
-               {ColumnId(2), "rowid", 20, -1, true, "", 0, TableId(), true}};
-  t.primary = {IndexId(1), 0, "", true, true, IndexState::kPublic, {{ColumnId(2), false, false}}};
-  t.secondary = {{IndexId(2),
-                  16385,
-                  "t_a_idx",
-                  false,
-                  false,
-                  IndexState::kWriteOnly,
-                  {{ColumnId(1), true, true}}}};
-  t.constraints = {{16386,
-                    "t_a_fkey",
-                    ConstraintType::kForeignKey,
-                    {ColumnId(1)},
-                    IndexId(1),
-                    TableId(100),
-                    {ColumnId(2)},
-                    ForeignKeyAction::kRestrict,
-                    ForeignKeyAction::kNoAction,
-                    ""}};
-  const Bytes bytes = Encode(t);
-  auto decoded = DecodeTable(bytes);
-  ASSERT_TRUE(decoded.ok()) << decoded.status().ToString();
-  EXPECT_EQ(*decoded, t);
-  for (size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(DecodeTable(bytes.substr(0, n)).ok()) << n;
-  EXPECT_FALSE(DecodeTable(bytes + "x").ok());
-  Bytes newer = bytes;
-  newer[0] = 2;
-  EXPECT_EQ(DecodeTable(newer).code(), Code::kUnsupported);
-  std::mt19937 random(5);
-  for (int i = 0; i < 20000; ++i) {
-    Bytes damaged = bytes;
-    for (int k = 0; k < 3; ++k) damaged[random() % damaged.size()] = static_cast<char>(random());
-    auto result = DecodeTable(damaged);  // either is fine; it must not crash, and codecs must hold
-    if (result.ok()) {
-      TableCodec codec(*result);
-    }
-  }
-}
-
-TEST(Encoding, GoldenBytes) {
-  EXPECT_EQ(ToHex(TableKey(TableId(100))), "01000000030000000100000064");
-  EXPECT_EQ(ToHex(NameKey(2200, "t")),
-            "01000000040000000100000898"
-            "74");
-  EXPECT_EQ(ToHex(Encode(SequenceState{2, -1, true})), "010200000000000000ffffffffffffffff01");
-  EXPECT_EQ(ToHex(Encode(NameRow{'i', TableId(100), IndexId(2)})), "01696400000002000000");
-  EXPECT_EQ(ToHex(EncodeCounter(7)), "010700000000000000");
-  SequenceDescriptor s;
-  s.id = TableId(1);
-  s.name = "s";
-  EXPECT_EQ(*DecodeSequence(Encode(s)), s);
-  RoleDescriptor role{7, "r", true, false, true, false, 5, "SCRAM"};
-  EXPECT_EQ(*DecodeRole(Encode(role)), role);
 }
 
 TEST(Catalog, ExactlyOneWriterBootstraps) {
@@ -189,8 +121,7 @@ TEST(Catalog, ExactlyOneWriterBootstraps) {
 TEST(Ddl, TableIsSeenByOthersAfterCommitAndByItselfBefore) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
     auto txn = a.Begin();
-    Ddl ddl(&a.catalog, txn.get());
-    ASSERT_TRUE(*ddl.CreateTable(Accounts()));
+    ASSERT_EQ(a.RunIn(txn, kAccounts), "");
     EXPECT_NE((*a.catalog.ForTxn(txn.get()))->FindTable("public", "accounts"), nullptr);
     EXPECT_EQ(b.Table("accounts"), nullptr);
     ASSERT_TRUE(txn->Commit().ok());
@@ -199,15 +130,8 @@ TEST(Ddl, TableIsSeenByOthersAfterCommitAndByItselfBefore) {
     EXPECT_EQ(table->visible_columns(), 3u);
     EXPECT_TRUE(table->columns.back().hidden);
     EXPECT_GE(table->oid, kFirstUserOid);
-    EXPECT_EQ(b.Run([](Ddl* d) { return Create(d, Accounts()); }), "42P07");
-    NewTable again = Accounts();
-    again.if_not_exists = true;
-    EXPECT_EQ(b.Run([&](Ddl* d) {
-      auto made = d->CreateTable(again);
-      EXPECT_FALSE(*made);
-      return made.status();
-    }),
-              "");
+    EXPECT_EQ(b.Run(kAccounts), "42P07");
+    EXPECT_EQ(b.Run("CREATE TABLE IF NOT EXISTS accounts ()"), "");
   });
 }
 
@@ -215,7 +139,7 @@ TEST(Ddl, SnapshotOfAnOlderTransactionDoesNotSeeIt) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
     auto old = b.Begin();
     EXPECT_TRUE(old->EnsureSnapshot().ok());
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Accounts()); }), "");
+    EXPECT_EQ(a.Run(kAccounts), "");
     EXPECT_EQ((*b.catalog.ForTxn(old.get()))->FindTable("public", "accounts"), nullptr);
     EXPECT_NE(b.Table("accounts"), nullptr);
   });
@@ -224,9 +148,8 @@ TEST(Ddl, SnapshotOfAnOlderTransactionDoesNotSeeIt) {
 TEST(Ddl, SameNameOnTwoWritersOneWins) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
     auto one = a.Begin(), two = b.Begin();
-    Ddl first(&a.catalog, one.get()), second(&b.catalog, two.get());
-    ASSERT_TRUE(first.CreateTable(Accounts()).ok());
-    ASSERT_TRUE(second.CreateTable(Accounts()).ok());
+    ASSERT_EQ(a.RunIn(one, kAccounts), "");
+    ASSERT_EQ(b.RunIn(two, kAccounts), "");
     EXPECT_TRUE(one->Commit().ok());
     EXPECT_EQ(two->Commit().code(), Code::kConflict);
   });
@@ -234,7 +157,7 @@ TEST(Ddl, SameNameOnTwoWritersOneWins) {
 
 TEST(Ddl, DmlThatUsedTheOldDescriptorLoses) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Accounts()); }), "");
+    EXPECT_EQ(a.Run(kAccounts), "");
     const TablePtr table = b.Table("accounts");
     auto dml = b.Begin();
     EXPECT_TRUE(dml->EnsureSnapshot().ok());
@@ -245,7 +168,7 @@ TEST(Ddl, DmlThatUsedTheOldDescriptorLoses) {
     EXPECT_TRUE(dml->Put(codec.PrimaryKey(row.data()), codec.EncodeRow(row.data()),
                          wire::AccessKind::kUpdate)
                     .ok());
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->AddPrimaryKey("public", "accounts", "", {"id"}); }), "");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ADD PRIMARY KEY (id)"), "");
     EXPECT_EQ(dml->Commit().code(), Code::kConflict);
     EXPECT_EQ(dml->conflict()->prefix.table, kTablesTable);
   });
@@ -253,10 +176,9 @@ TEST(Ddl, DmlThatUsedTheOldDescriptorLoses) {
 
 TEST(Ddl, RowCommittedDuringTheScanAbortsTheDdl) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Accounts()); }), "");
+    EXPECT_EQ(a.Run(kAccounts), "");
     auto txn = a.Begin();
-    Ddl ddl(&a.catalog, txn.get());
-    ASSERT_TRUE(ddl.AddPrimaryKey("public", "accounts", "", {"id"}).ok());
+    ASSERT_EQ(a.RunIn(txn, "ALTER TABLE accounts ADD PRIMARY KEY (id)"), "");
     b.Insert(*b.Table("accounts"),
              {sql::Datum::Int(1), sql::Datum::String("x"), sql::Datum::Int(5)});
     EXPECT_EQ(txn->Commit().code(), Code::kConflict);
@@ -266,17 +188,14 @@ TEST(Ddl, RowCommittedDuringTheScanAbortsTheDdl) {
 
 TEST(Ddl, AddPrimaryKeyMovesRowsAndEntries) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Accounts()); }), "");
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->CreateIndex({.table = "accounts", .columns = {{.name = "owner"}}}).status();
-    }),
-              "");
+    EXPECT_EQ(a.Run(kAccounts), "");
+    EXPECT_EQ(a.Run("CREATE INDEX ON accounts (owner)"), "");
     TablePtr old = a.Table("accounts");
     EXPECT_EQ(old->secondary[0].name, "accounts_owner_idx");
     for (int i = 0; i < 5; ++i) {
       a.Insert(*old, {sql::Datum::Int(i), sql::Datum::String("o"), sql::Datum::Int(7)});
     }
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->AddPrimaryKey("public", "accounts", "", {"id"}); }), "");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ADD PRIMARY KEY (id)"), "");
     const TablePtr table = b.Table("accounts");
     ASSERT_TRUE(table->has_primary_key());
     EXPECT_EQ(table->primary.name, "accounts_pkey");
@@ -303,128 +222,86 @@ TEST(Ddl, AddPrimaryKeyMovesRowsAndEntries) {
       ASSERT_TRUE(sql::RowDecoder(RowColumnsOf(*table)).Decode(**row, values.data()).ok());
       EXPECT_EQ(values[2].int_value(), 7);
     }
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->AddPrimaryKey("public", "accounts", "", {"id"}); }),
-              "42P16");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ADD PRIMARY KEY (id)"), "42P16");
   });
 }
 
 TEST(Ddl, ExistingRowsAreChecked) {
   InCluster([](FakeCluster&, Writer& a, Writer&) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Accounts()); }), "");
+    EXPECT_EQ(a.Run(kAccounts), "");
     for (int i = 0; i < 2; ++i) {
       a.Insert(*a.Table("accounts"), {sql::Datum::Int(1), sql::Datum::String("o"), sql::Datum()});
     }
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->AddPrimaryKey("public", "accounts", "", {"id"}); }),
-              "23505");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ADD PRIMARY KEY (id)"), "23505");
     EXPECT_EQ(a.last_detail, "Key (id)=(1) is duplicated.");
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->AddUnique("public", "accounts", {"", {"id"}});
-    }),
-              "23505");
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->AddPrimaryKey("public", "accounts", "", {"balance"}); }),
-              "23502");
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->SetNotNull("public", "accounts", "balance", true); }),
-              "23502");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ADD UNIQUE (id)"), "23505");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ADD PRIMARY KEY (balance)"), "23502");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ALTER balance SET NOT NULL"), "23502");
     // NULLs do not collide.
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->AddUnique("public", "accounts", {"", {"balance"}});
-    }),
-              "");
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->SetNotNull("public", "accounts", "owner", true); }), "");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ADD UNIQUE (balance)"), "");
+    EXPECT_EQ(a.Run("ALTER TABLE accounts ALTER owner SET NOT NULL"), "");
   });
-}
-
-NewTable Parent() {
-  NewTable table;
-  table.name = "parent";
-  table.columns = {{.name = "id", .type_oid = sql::oid::kInt4}};
-  table.primary_key = {"id"};
-  return table;
-}
-
-NewTable Child() {
-  NewTable table;
-  table.name = "child";
-  table.columns = {{.name = "id", .type_oid = sql::oid::kInt4, .serial = true},
-                   {.name = "p", .type_oid = sql::oid::kInt4}};
-  table.primary_key = {"id"};
-  table.foreign_keys = {{.columns = {"p"}, .ref_schema = "public", .ref_table = "parent"}};
-  return table;
 }
 
 TEST(Ddl, ForeignKeys) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Child()); }), "42P01");
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
+    EXPECT_EQ(a.Run(kChild), "42P01");
+    EXPECT_EQ(a.Run(kParent), "");
     const uint32_t before = a.Table("parent")->schema_version;
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Child()); }), "");
+    EXPECT_EQ(a.Run(kChild), "");
     EXPECT_GT(a.Table("parent")->schema_version, before);
     const SnapshotPtr snapshot = b.catalog.Latest();
     const TablePtr child = snapshot->FindTable("public", "child");
     ASSERT_EQ(snapshot->ForeignKeysTo(snapshot->FindTable("public", "parent")->id).size(), 1u);
-    EXPECT_EQ(ConstraintDefinition(*snapshot, *child, *child->FindConstraint("child_p_fkey")),
-              "FOREIGN KEY (p) REFERENCES parent(id)");
     EXPECT_EQ(child->FindColumn("id")->default_sql, "nextval('child_id_seq'::regclass)");
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->DropTable("public", "parent", false, DropBehavior::kRestrict).status();
-    }),
-              "2BP01");
+    EXPECT_EQ(a.Run("DROP TABLE parent"), "2BP01");
     EXPECT_THAT(a.last_detail, HasSubstr("child_p_fkey"));
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->Truncate({{"public", "parent"}}, DropBehavior::kRestrict, false);
-    }),
-              "0A000");
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->DropTable("public", "parent", false, DropBehavior::kCascade).status();
-    }),
-              "");
+    EXPECT_EQ(a.Run("TRUNCATE parent"), "0A000");
+    EXPECT_EQ(a.Run("DROP TABLE parent CASCADE"), "");
     EXPECT_EQ(b.Table("parent"), nullptr);
     EXPECT_EQ(b.Table("child")->FindConstraint("child_p_fkey"), nullptr);
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->DropTable("public", "child", false, DropBehavior::kRestrict).status();
-    }),
-              "");
+    EXPECT_EQ(a.Run("DROP TABLE child"), "");
     EXPECT_EQ(b.catalog.Latest()->FindSequence("public", "child_id_seq"), nullptr);
   });
 }
 
-TEST(Ddl, AddForeignKeyChecksRowsAndRefusesWhatDoesNotFit) {
-  InCluster([](FakeCluster&, Writer& a, Writer&) {
-    NewTable child = Child();
-    child.foreign_keys.clear();
-    child.columns.push_back({.name = "t", .type_oid = sql::oid::kText});
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
-    EXPECT_EQ(a.Run([&](Ddl* d) { return Create(d, child); }), "");
-    a.Insert(*a.Table("parent"), {sql::Datum::Int(1)});
-    a.Insert(*a.Table("child"), {sql::Datum::Int(1), sql::Datum::Int(1)});
-    a.Insert(*a.Table("child"), {sql::Datum::Int(2), sql::Datum()});
-    NewForeignKey key{.columns = {"p"}, .ref_schema = "public", .ref_table = "parent"};
-    EXPECT_EQ(a.Run([&](Ddl* d) { return d->AddForeignKey("public", "child", key); }), "");
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->DropConstraint("public", "child", "child_p_fkey", false, DropBehavior::kRestrict);
-    }),
-              "");
-    a.Insert(*a.Table("child"), {sql::Datum::Int(3), sql::Datum::Int(99)});
-    EXPECT_EQ(a.Run([&](Ddl* d) { return d->AddForeignKey("public", "child", key); }), "23503");
-    EXPECT_EQ(a.last_detail, "Key (p)=(99) is not present in table \"parent\".");
-    key.columns = {"t"};
-    EXPECT_EQ(a.Run([&](Ddl* d) { return d->AddForeignKey("public", "child", key); }), "42804");
-    key.columns = {"p"};
-    key.on_delete = ForeignKeyAction::kCascade;
-    EXPECT_EQ(a.Run([&](Ddl* d) { return d->AddForeignKey("public", "child", key); }), "0A000");
-  });
+// Each pair is (what uses an object, what removes or renames it). Whichever commits first, the
+// other must not commit from a snapshot that lacks it.
+TEST(Ddl, AUseAndARemovalOnTwoWritersCannotBothCommit) {
+  const std::pair<const char*, const char*> races[] = {
+      {"CREATE TABLE s.t ()", "DROP SCHEMA s"},
+      {"CREATE SEQUENCE s.q", "ALTER SCHEMA s RENAME TO r"},
+      {"CREATE TABLE t (m mood[])", "DROP TYPE mood"},
+      {"CREATE DOMAIN d AS mood", "DROP TYPE mood"},
+      {"CREATE VIEW v AS SELECT id FROM parent", "DROP TABLE parent"},
+      {"CREATE TABLE t (n int DEFAULT nextval('numbers'))", "DROP SEQUENCE numbers"},
+      {"CREATE TABLE t (a text CHECK (a::mood <> 'sad'))", "ALTER TYPE mood RENAME TO feeling"},
+      {"CREATE TYPE x AS ENUM ()", "CREATE TABLE x ()"},
+  };
+  for (const auto& race : races) {
+    for (const bool use_first : {true, false}) {
+      InCluster([&](FakeCluster&, Writer& a, Writer& b) {
+        ASSERT_EQ(a.Run(kParent), "");
+        ASSERT_EQ(
+            a.Run("CREATE SCHEMA s; CREATE TYPE mood AS ENUM ('sad'); CREATE SEQUENCE numbers"),
+            "");
+        auto use = a.Begin();
+        auto removal = b.Begin();
+        ASSERT_EQ(a.RunIn(use, race.first), "") << a.last_error;
+        ASSERT_EQ(b.RunIn(removal, race.second), "") << b.last_error;
+        EXPECT_TRUE((use_first ? use : removal)->Commit().ok()) << race.first;
+        EXPECT_EQ((use_first ? removal : use)->Commit().code(), Code::kConflict) << race.first;
+      });
+    }
+  }
 }
 
 TEST(Ddl, TruncateGivesNewIndexes) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Child()); }), "");
+    EXPECT_EQ(a.Run(kParent), "");
+    EXPECT_EQ(a.Run(kChild), "");
     a.Insert(*a.Table("parent"), {sql::Datum::Int(1)});
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->Truncate({{"public", "parent"}, {"public", "child"}}, DropBehavior::kRestrict,
-                         true);
-    }),
-              "");
+    EXPECT_EQ(a.Run("TRUNCATE parent, child RESTART IDENTITY"), "");
     const TablePtr parent = b.Table("parent");
     EXPECT_EQ(b.CountKeys(*parent, parent->primary.id), 0u);
     EXPECT_EQ(parent->FindConstraint("parent_pkey")->index, parent->primary.id);
@@ -437,20 +314,14 @@ TEST(Ddl, TruncateGivesNewIndexes) {
 // 0xff.
 TEST(Ddl, AnIndexIsReadAsAWholeWhateverItsId) {
   InCluster([](FakeCluster&, Writer& a, Writer&) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Accounts()); }), "");
+    EXPECT_EQ(a.Run(kAccounts), "");
     for (int i = 0; i < 300 && a.Table("accounts")->primary.id != IndexId(255); ++i) {
-      ASSERT_EQ(a.Run([](Ddl* d) {
-        return d->Truncate({{"public", "accounts"}}, DropBehavior::kRestrict, false);
-      }),
-                "");
+      ASSERT_EQ(a.Run("TRUNCATE accounts"), "");
     }
     ASSERT_EQ(a.Table("accounts")->primary.id, IndexId(255));
     a.Insert(*a.Table("accounts"),
              {sql::Datum::Int(1), sql::Datum::String("o"), sql::Datum::Int(1)});
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->CreateIndex({.table = "accounts", .columns = {{.name = "owner"}}}).status();
-    }),
-              "");
+    EXPECT_EQ(a.Run("CREATE INDEX ON accounts (owner)"), "");
     const TablePtr table = a.Table("accounts");
     ASSERT_EQ(table->secondary.size(), 1u);
     EXPECT_EQ(a.CountKeys(*table, table->secondary[0].id), 1u);
@@ -474,24 +345,17 @@ TEST(Sweeper, DeletesWhatDropsAndTruncatesLeave) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
     Swept sweep(&b);
     EXPECT_EQ(sweep.Once(), Sweeper::Round::kIdle);
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Child()); }), "");
+    EXPECT_EQ(a.Run(kParent), "");
+    EXPECT_EQ(a.Run(kChild), "");
     a.Insert(*a.Table("parent"), {sql::Datum::Int(1)});
     const TablePtr truncated = a.Table("parent");
     const TablePtr child = a.Table("child");
     a.Insert(*child, {sql::Datum::Int(5), sql::Datum::Int(1)});
     auto before = b.Begin();  // a snapshot that goes on seeing everything
     ASSERT_TRUE(before->EnsureSnapshot().ok());
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->Truncate({{"public", "parent"}, {"public", "child"}}, DropBehavior::kRestrict,
-                         false);
-    }),
-              "");
+    EXPECT_EQ(a.Run("TRUNCATE parent, child"), "");
     a.Insert(*a.Table("parent"), {sql::Datum::Int(2)});
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->DropTable("public", "child", false, DropBehavior::kRestrict).status();
-    }),
-              "");
+    EXPECT_EQ(a.Run("DROP TABLE child"), "");
     // What it has dealt with and deleted may fill a page and leave it empty: that is not the end.
     b.storage.AnswerPiecemeal(1);
     for (int i = 0; sweep.Once() != Sweeper::Round::kIdle; ++i) ASSERT_LT(i, 20);
@@ -512,7 +376,7 @@ TEST(Sweeper, DeletesWhatDropsAndTruncatesLeave) {
 
 TEST(Sweeper, GoesOnPageByPageAndWritersTakeTurns) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
+    EXPECT_EQ(a.Run(kParent), "");
     const TablePtr table = a.Table("parent");
     const TableCodec codec(*table);
     constexpr int kRows = 2 * Sweeper::kRowsAtOnce + 10;
@@ -525,10 +389,7 @@ TEST(Sweeper, GoesOnPageByPageAndWritersTakeTurns) {
                       .ok());
     }
     ASSERT_TRUE(fill->Commit().ok());
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->DropTable("public", "parent", false, DropBehavior::kRestrict).status();
-    }),
-              "");
+    EXPECT_EQ(a.Run("DROP TABLE parent"), "");
     Swept first(&a), second(&b);
     EXPECT_EQ(first.Once(), Sweeper::Round::kDeleted);
     // Another one takes over where it was, and does not look at what was deleted.
@@ -606,47 +467,28 @@ TEST(Catalog, LookUpsFollowEveryChange) {
                                          "spare",
                                          "s"};
     SnapshotPtr before = b.catalog.Latest();
-    const auto run = [&](const std::function<Status(Ddl*)>& body) {
+    const auto run = [&](std::string_view body) {
       EXPECT_EQ(a.Run(body), "") << a.last_error;
       EXPECT_NE(b.catalog.Latest()->number(), before->number());
       before = b.catalog.Latest();
       ExpectConsistent(*before, names);
     };
-    run([](Ddl* d) { return Create(d, Parent()); });
-    run([](Ddl* d) { return Create(d, Child()); });
+    run(kParent);
+    run(kChild);
     const SnapshotPtr early = before;
-    run([](Ddl* d) {
-      return d->CreateIndex({.table = "child", .columns = {{.name = "p"}}}).status();
-    });
-    run([](Ddl* d) { return d->CreateSequence({.name = "s"}).status(); });
-    run([](Ddl* d) {
-      return d->AddForeignKey("public", "child",
-                              {.columns = {"id"}, .ref_schema = "public", .ref_table = "parent"});
-    });
-    run([](Ddl* d) {
-      return d->AddForeignKey("public", "child",
-                              {.columns = {"p"}, .ref_schema = "public", .ref_table = "child"});
-    });
+    run("CREATE INDEX ON child (p)");
+    run("CREATE SEQUENCE s");
+    run("ALTER TABLE child ADD FOREIGN KEY (id) REFERENCES parent");
+    run("ALTER TABLE child ADD FOREIGN KEY (p) REFERENCES child");
     // Two tables change names with each other, in one transaction.
-    run([](Ddl* d) -> Status {
-      RETURN_IF_ERROR(d->RenameTable("public", "parent", "spare"));
-      RETURN_IF_ERROR(d->RenameTable("public", "child", "parent"));
-      return d->RenameTable("public", "spare", "child");
-    });
+    run("ALTER TABLE parent RENAME TO spare; ALTER TABLE child RENAME TO parent;"
+        "ALTER TABLE spare RENAME TO child");
     EXPECT_EQ(before->FindTable("public", "child")->primary.name, "parent_pkey");
-    run([](Ddl* d) {
-      return d->Truncate({{"public", "child"}, {"public", "parent"}}, DropBehavior::kRestrict,
-                         true);
-    });
-    run([](Ddl* d) { return d->DropIndex("public", "child_p_idx", false).status(); });
-    run([](Ddl* d) { return Create(d, Accounts()); });
-    run([](Ddl* d) {
-      return d->DropTable("public", "child", false, DropBehavior::kCascade).status();
-    });
-    run([](Ddl* d) -> Status {  // gone, and there again as another one
-      RETURN_IF_ERROR(d->DropTable("public", "parent", false, DropBehavior::kCascade).status());
-      return Create(d, Parent());
-    });
+    run("TRUNCATE child, parent RESTART IDENTITY");
+    run("DROP INDEX child_p_idx");
+    run(kAccounts);
+    run("DROP TABLE child CASCADE");
+    run("DROP TABLE parent CASCADE; " + std::string(kParent));
     ExpectConsistent(*early, names);
     EXPECT_NE(early->FindTable("public", "child"), nullptr);
   });
@@ -654,7 +496,7 @@ TEST(Catalog, LookUpsFollowEveryChange) {
 
 TEST(Catalog, ATransactionHasOneViewForAsLongAsItsDdlStays) {
   InCluster([](FakeCluster&, Writer& a, Writer&) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
+    EXPECT_EQ(a.Run(kParent), "");
     auto one = a.Begin(), two = a.Begin();
     const auto view = [&](const std::unique_ptr<txn::Txn>& txn) {
       const auto found = a.catalog.ForTxn(txn.get());
@@ -662,9 +504,8 @@ TEST(Catalog, ATransactionHasOneViewForAsLongAsItsDdlStays) {
       return found.ok() ? *found : nullptr;
     };
     const SnapshotPtr base = view(one);
-    Ddl first(&a.catalog, one.get()), second(&a.catalog, two.get());
-    ASSERT_TRUE(first.CreateSequence({.name = "s"}).ok());
-    ASSERT_TRUE(second.CreateTable(Accounts()).ok());
+    ASSERT_EQ(a.RunIn(one, "CREATE SEQUENCE s"), "");
+    ASSERT_EQ(a.RunIn(two, kAccounts), "");
     const SnapshotPtr of_one = view(one);
     SnapshotPtr of_two = view(two);
     EXPECT_NE(of_one->number(), of_two->number());
@@ -678,7 +519,7 @@ TEST(Catalog, ATransactionHasOneViewForAsLongAsItsDdlStays) {
       EXPECT_EQ(view(one), of_one);
       EXPECT_EQ(view(two), of_two);
     }
-    ASSERT_TRUE(first.CreateSequence({.name = "t"}).ok());
+    ASSERT_EQ(a.RunIn(one, "CREATE SEQUENCE t"), "");
     const SnapshotPtr more = view(one);
     EXPECT_NE(more->FindSequence("public", "t"), nullptr);
     EXPECT_NE(more->FindSequence("public", "s"), nullptr);
@@ -696,44 +537,9 @@ TEST(Catalog, ATransactionHasOneViewForAsLongAsItsDdlStays) {
   });
 }
 
-TEST(Ddl, Refusals) {
-  InCluster([](FakeCluster&, Writer& a, Writer&) {
-    NewTable twice = Accounts();
-    twice.columns.push_back(twice.columns[0]);
-    EXPECT_EQ(a.Run([&](Ddl* d) { return Create(d, twice); }), "42701");
-    NewTable schema = Accounts();
-    schema.schema = "nope";
-    EXPECT_EQ(a.Run([&](Ddl* d) { return Create(d, schema); }), "3F000");
-    NewTable system = Accounts();
-    system.schema = "pg_catalog";
-    EXPECT_EQ(a.Run([&](Ddl* d) { return Create(d, system); }), "42501");
-    NewTable key = Accounts();
-    key.primary_key = {"nope"};
-    EXPECT_EQ(a.Run([&](Ddl* d) { return Create(d, key); }), "42703");
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->DropTable("public", "nope", false, DropBehavior::kRestrict).status();
-    }),
-              "42P01");
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d->DropTable("pg_catalog", "pg_class", false, DropBehavior::kRestrict).status();
-    }),
-              "42501");
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->DropIndex("public", "parent_pkey", false).status(); }),
-              "2BP01");
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->RenameTable("public", "parent", "mother"); }), "");
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->RenameColumn("public", "mother", "id", "number"); }),
-              "");
-    EXPECT_NE(a.Table("mother")->FindColumn("number"), nullptr);
-    // The index kept its name: the new table's gets the next free one.
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
-    EXPECT_EQ(a.Table("parent")->primary.name, "parent_pkey1");
-  });
-}
-
 TEST(Sequences, AreUniqueAcrossWritersAndGrowTheirRanges) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->CreateSequence({.name = "s"}).status(); }), "");
+    EXPECT_EQ(a.Run("CREATE SEQUENCE s"), "");
     const SequencePtr s = b.catalog.Latest()->FindSequence("public", "s");
     ASSERT_TRUE(s);
     EXPECT_EQ(*a.catalog.NextVal(nullptr, *s), 1);
@@ -754,9 +560,7 @@ TEST(Sequences, AreUniqueAcrossWritersAndGrowTheirRanges) {
 // not go on with those of long ago.
 TEST(Sequences, ARangeIsLeftBehindWhenOthersHaveHigherValues) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    for (const char* name : {"shared", "alone"}) {
-      EXPECT_EQ(a.Run([&](Ddl* d) { return d->CreateSequence({.name = name}).status(); }), "");
-    }
+    EXPECT_EQ(a.Run("CREATE SEQUENCE shared; CREATE SEQUENCE alone"), "");
     const SequencePtr shared = a.catalog.Latest()->FindSequence("public", "shared");
     const SequencePtr alone = a.catalog.Latest()->FindSequence("public", "alone");
     for (int i = 0; i < 8; ++i) {
@@ -775,7 +579,7 @@ TEST(Sequences, ARangeIsLeftBehindWhenOthersHaveHigherValues) {
 
 TEST(Sequences, SetValIsSeenByOtherWritersAtTheirNextSnapshot) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return d->CreateSequence({.name = "s"}).status(); }), "");
+    EXPECT_EQ(a.Run("CREATE SEQUENCE s"), "");
     SequencePtr s = b.catalog.Latest()->FindSequence("public", "s");
     for (int i = 0; i < 8; ++i)
       EXPECT_TRUE(b.catalog.NextVal(nullptr, *s).ok());  // b caches a range
@@ -790,19 +594,9 @@ TEST(Sequences, SetValIsSeenByOtherWritersAtTheirNextSnapshot) {
 
 TEST(Sequences, BoundsCycleAndOwnTransaction) {
   InCluster([](FakeCluster&, Writer& a, Writer&) {
-    EXPECT_EQ(
-        a.Run([](Ddl* d) { return d->CreateSequence({.name = "s", .max_value = 2}).status(); }),
-        "");
-    EXPECT_EQ(a.Run([](Ddl* d) {
-      return d
-          ->CreateSequence(
-              {.name = "c", .increment = -1, .start = -1, .min_value = -2, .cycle = true})
-          .status();
-    }),
-              "");
-    EXPECT_EQ(
-        a.Run([](Ddl* d) { return d->CreateSequence({.name = "z", .increment = 0}).status(); }),
-        "22023");
+    EXPECT_EQ(a.Run("CREATE SEQUENCE s MAXVALUE 2"), "");
+    EXPECT_EQ(a.Run("CREATE SEQUENCE c INCREMENT -1 START -1 MINVALUE -2 CYCLE"), "");
+    EXPECT_EQ(a.Run("CREATE SEQUENCE z INCREMENT 0"), "22023");
     const SequencePtr s = a.catalog.Latest()->FindSequence("public", "s");
     EXPECT_EQ(*a.catalog.NextVal(nullptr, *s), 1);
     EXPECT_EQ(*a.catalog.NextVal(nullptr, *s), 2);
@@ -811,8 +605,7 @@ TEST(Sequences, BoundsCycleAndOwnTransaction) {
     for (int64_t want : {-1, -2, -1, -2, -1}) EXPECT_EQ(*a.catalog.NextVal(nullptr, *c), want);
     // Made and used in one transaction, which then rolls back.
     auto txn = a.Begin();
-    Ddl ddl(&a.catalog, txn.get());
-    ASSERT_TRUE(*ddl.CreateSequence({.name = "mine"}));
+    ASSERT_EQ(a.RunIn(txn, "CREATE SEQUENCE mine"), "");
     const SequencePtr mine = (*a.catalog.ForTxn(txn.get()))->FindSequence("public", "mine");
     EXPECT_EQ(*a.catalog.NextVal(txn.get(), *mine), 1);
     EXPECT_EQ(*a.catalog.NextVal(txn.get(), *mine), 2);
@@ -823,10 +616,10 @@ TEST(Sequences, BoundsCycleAndOwnTransaction) {
 
 TEST(Catalog, GapInTheStreamReloads) {
   InCluster([](FakeCluster& cluster, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Accounts()); }), "");
+    EXPECT_EQ(a.Run(kAccounts), "");
     b.catalog.OnGap(cluster.version());
     EXPECT_NE(b.Table("accounts"), nullptr);
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
+    EXPECT_EQ(a.Run(kParent), "");
     EXPECT_NE(b.Table("parent"), nullptr);
   });
 }
@@ -846,8 +639,8 @@ TEST(Catalog, RowIdsAndIdsAreUnique) {
 
 TEST(VirtualTables, DescribeATable) {
   InCluster([](FakeCluster&, Writer& a, Writer&) {
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Parent()); }), "");
-    EXPECT_EQ(a.Run([](Ddl* d) { return Create(d, Child()); }), "");
+    EXPECT_EQ(a.Run(kParent), "");
+    EXPECT_EQ(a.Run(kChild), "");
     const SnapshotPtr catalog = a.catalog.Latest();
     VirtualContext context;
     context.catalog = catalog.get();
@@ -893,10 +686,6 @@ TEST(VirtualTables, DescribeATable) {
          {"parent", "child", "child_pkey", "child_id_seq", "pg_class", "pg_attribute"}) {
       EXPECT_TRUE(names.contains(want)) << want;
     }
-    const TablePtr child = catalog->FindTable("public", "child");
-    EXPECT_EQ(IndexDefinition(*child, child->primary),
-              "CREATE UNIQUE INDEX child_pkey ON public.child USING btree (id)");
-    EXPECT_EQ(IndexDefinition(*child, child->primary, 1), "id");
     EXPECT_EQ(catalog->FindTableByOid(1259), pg_class);
     EXPECT_EQ(catalog->FindTable("information_schema", "columns")->schema_oid,
               kInformationSchemaOid);

@@ -1,0 +1,283 @@
+// Runs ALTER TABLE, and the commands that other relations share with tables.
+#include <algorithm>
+#include <string_view>
+
+#include "writer-node/ddl/alter_column.h"
+#include "writer-node/ddl/columns.h"
+#include "writer-node/ddl/drop.h"
+#include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/options.h"
+#include "writer-node/ddl/tables.h"
+#include "writer-node/executor/deferred.h"
+
+namespace borealis::ddl {
+namespace {
+
+using parser::AlterAction;
+using parser::AlterCommand;
+
+// Drops a part of the table with what depends on it, and reloads `table`.
+SqlStatus DropPart(Context& c, TableDescriptor* table, const Object& part, bool cascade) {
+  SQL_RETURN_IF_ERROR(DropObjects(c, {part}, cascade));
+  SQL_ASSIGN_OR_RETURN(*table, c.Edit(table->id));
+  return {};
+}
+
+SqlStatus SkipOrFail(Context& c, const SqlStatus& missing, bool if_exists) {
+  if (!if_exists) return missing;
+  c.Notice("00000", missing.message() + ", skipping");
+  return {};
+}
+
+SqlStatus DropColumn(Context& c, TableDescriptor* table, const AlterCommand& command) {
+  const auto column = RequireColumn(table, command.name);
+  if (!column.ok()) return SkipOrFail(c, column.status(), command.if_exists);
+  return DropPart(c, table, {Object::Kind::kColumn, table->oid, (*column)->id.value()},
+                  command.cascade);
+}
+
+SqlStatus DropConstraint(Context& c, TableDescriptor* table, const AlterCommand& command) {
+  const auto found = RequireConstraint(table, command.name);
+  if (!found.ok()) return SkipOrFail(c, found.status(), command.if_exists);
+  return DropPart(c, table, {Object::Kind::kConstraint, table->oid, (*found)->oid},
+                  command.cascade);
+}
+
+SqlStatus AddTableConstraint(Context& c, TableDescriptor* table, const AlterCommand& command) {
+  const SqlStatus status =
+      AddConstraints(c, table, {{&command.constraint, command.constraint.columns}}, false);
+  return command.constraint.using_index.empty() ? c.At(-1, status) : status;
+}
+
+SqlStatus ValidateTableConstraint(Context& c, TableDescriptor* table, const AlterCommand& command) {
+  SQL_ASSIGN_OR_RETURN(ConstraintDescriptor * constraint, RequireConstraint(table, command.name));
+  if (constraint->type != ConstraintType::kCheck &&
+      constraint->type != ConstraintType::kForeignKey) {
+    return {"42809", "constraint " + Quoted(command.name) + " of relation " + Quoted(table->name) +
+                         " is not a foreign key or check constraint"};
+  }
+  if (std::exchange(constraint->validated, true)) return {};
+  return ValidateConstraint(c, *table, *constraint);
+}
+
+SqlStatus AlterConstraint(Context& c, TableDescriptor* table, const AlterCommand& command) {
+  SQL_ASSIGN_OR_RETURN(ConstraintDescriptor * constraint, RequireConstraint(table, command.name));
+  if (constraint->type != ConstraintType::kForeignKey) {
+    return {"42809", "constraint " + Quoted(command.name) + " of relation " + Quoted(table->name) +
+                         " is not a foreign key constraint"};
+  }
+  constraint->deferrable = command.constraint.deferrable;
+  constraint->initially_deferred = command.constraint.initially_deferred;
+  if (constraint->ref_table == table->id) return {};
+  // Statements on the parent check the key too, and must be planned again.
+  SQL_ASSIGN_OR_RETURN(TableDescriptor parent, c.Edit(constraint->ref_table));
+  return c.Put(&parent);
+}
+
+SqlStatus ChangeOptions(std::string_view target, const AlterCommand& command,
+                        std::vector<catalog::NamedValue>* stored) {
+  return command.action == AlterAction::kSetOptions ? SetOptions(target, command.options, stored)
+                                                    : ResetOptions(command.options, stored);
+}
+
+SqlStatus SetTableOptions(Context&, TableDescriptor* table, const AlterCommand& command) {
+  return ChangeOptions(table->is_view() ? "view" : "table", command, &table->options);
+}
+
+// Gives a table or sequence to the role that the command names.
+template <typename T>
+SqlStatus TransferOwnership(Context& c, const AlterCommand& command, T* object) {
+  SQL_ASSIGN_OR_RETURN(const Oid owner, c.FindOwner(command.owner));
+  if (owner != object->owner && !c.access().unrestricted()) {
+    SQL_RETURN_IF_ERROR(c.access().RequireMemberOf(owner));
+    SQL_RETURN_IF_ERROR(catalog::RoleAccess(c.catalog(), owner)
+                            .RequireOnSchema(object->schema_oid, catalog::kCreatePrivilege));
+  }
+  catalog::ChangeAclOwner(&object->acl, object->owner, owner);
+  object->owner = owner;
+  return {};
+}
+
+SqlStatus SetTableOwner(Context& c, TableDescriptor* table, const AlterCommand& command) {
+  const Oid old_owner = table->owner;
+  SQL_RETURN_IF_ERROR(TransferOwnership(c, command, table));
+  if (table->owner == old_owner) return {};
+  for (ColumnDescriptor& column : table->columns) {
+    catalog::ChangeAclOwner(&column.acl, old_owner, table->owner);
+  }
+  for (const catalog::SequencePtr& owned : c.catalog().SequencesOwnedBy(table->id)) {
+    SequenceDescriptor sequence = *owned;
+    SQL_RETURN_IF_ERROR(TransferOwnership(c, command, &sequence));
+    SQL_RETURN_IF_ERROR(c.Put(&sequence));
+  }
+  return {};
+}
+
+Persistence PersistenceOf(const AlterCommand& command) {
+  return command.action == AlterAction::kSetLogged ? Persistence::kPermanent
+                                                   : Persistence::kUnlogged;
+}
+
+SqlStatus SetLogged(Context& c, TableDescriptor* table, const AlterCommand& command) {
+  if (table->persistence == Persistence::kTemporary) {
+    return {"42P16", "cannot change logged status of table " + Quoted(table->name) +
+                         " because it is temporary"};
+  }
+  table->persistence = PersistenceOf(command);
+  for (const catalog::SequencePtr& owned : c.catalog().SequencesOwnedBy(table->id)) {
+    SequenceDescriptor sequence = *owned;
+    sequence.persistence = table->persistence;
+    SQL_RETURN_IF_ERROR(c.Put(&sequence));
+  }
+  return {};
+}
+
+SqlStatus SetCluster(Context&, TableDescriptor* table, const AlterCommand& command) {
+  if (!command.name.empty() && table->FindIndex(command.name) == nullptr) {
+    return {"42704", "index " + Quoted(command.name) + " for table " + Quoted(table->name) +
+                         " does not exist"};
+  }
+  table->primary.clustered = table->has_primary_key() && table->primary.name == command.name;
+  for (IndexDescriptor& index : table->secondary) index.clustered = index.name == command.name;
+  return {};
+}
+
+SqlStatus SetReplicaIdentity(Context&, TableDescriptor* table, const AlterCommand& command) {
+  table->replica_identity = static_cast<char>(command.number);
+  return {};
+}
+
+struct CommandRule {
+  AlterAction action;
+  const char* name;
+  std::string_view kinds;  // the values of RelationKind that it applies to
+  int pass;                // commands run by ascending pass, as in PostgreSQL
+  AlterFunction* run;      // null: there is nothing to do
+};
+
+constexpr CommandRule kCommandRules[] = {
+    {AlterAction::kDropColumn, "DROP COLUMN", "rc", 0, DropColumn},
+    {AlterAction::kDropConstraint, "DROP CONSTRAINT", "r", 0, DropConstraint},
+    {AlterAction::kDropDefault, "ALTER COLUMN ... SET DEFAULT", "rv", 0, SetColumnDefault},
+    {AlterAction::kDropNotNull, "ALTER COLUMN ... DROP NOT NULL", "r", 0, SetColumnNotNull},
+    {AlterAction::kDropIdentity, "ALTER COLUMN ... DROP IDENTITY", "r", 0, DropIdentity},
+    {AlterAction::kDropExpression, "ALTER COLUMN ... DROP EXPRESSION", "r", 0, DropExpression},
+    {AlterAction::kAlterType, "ALTER COLUMN ... SET DATA TYPE", "rc", 1, AlterColumnType},
+    {AlterAction::kAddColumn, "ADD COLUMN", "rc", 2, AddColumn},
+    {AlterAction::kSetNotNull, "ALTER COLUMN ... SET NOT NULL", "r", 3, SetColumnNotNull},
+    {AlterAction::kAddConstraint, "ADD CONSTRAINT", "r", 4, AddTableConstraint},
+    {AlterAction::kSetDefault, "ALTER COLUMN ... SET DEFAULT", "rv", 5, SetColumnDefault},
+    {AlterAction::kAddIdentity, "ALTER COLUMN ... ADD IDENTITY", "r", 5, AddIdentity},
+    {AlterAction::kSetIdentity, "ALTER COLUMN ... SET", "r", 6, SetIdentity},
+    {AlterAction::kValidateConstraint, "VALIDATE CONSTRAINT", "r", 6, ValidateTableConstraint},
+    {AlterAction::kAlterConstraint, "ALTER CONSTRAINT", "r", 6, AlterConstraint},
+    {AlterAction::kSetOptions, "SET", "rvm", 6, SetTableOptions},
+    {AlterAction::kResetOptions, "RESET", "rvm", 6, SetTableOptions},
+    {AlterAction::kOwner, "OWNER TO", "rvmc", 6, SetTableOwner},
+    {AlterAction::kSetStatistics, "ALTER COLUMN ... SET STATISTICS", "rm", 6, SetStatistics},
+    {AlterAction::kSetStorage, "ALTER COLUMN ... SET STORAGE", "rm", 6, SetStorage},
+    {AlterAction::kSetLogged, "SET LOGGED", "r", 6, SetLogged},
+    {AlterAction::kSetUnlogged, "SET UNLOGGED", "r", 6, SetLogged},
+    {AlterAction::kCluster, "CLUSTER ON", "rm", 6, SetCluster},
+    {AlterAction::kReplicaIdentity, "REPLICA IDENTITY", "rm", 6, SetReplicaIdentity},
+    {AlterAction::kAlreadySo, "SET", "rm", 6, nullptr},
+};
+
+const CommandRule& RuleOf(const AlterCommand& command) {
+  return *std::ranges::find(kCommandRules, command.action, &CommandRule::action);
+}
+
+int PassOf(const AlterCommand* command) {
+  // A foreign key may refer to a unique constraint that the same statement adds.
+  const bool foreign_key = command->action == AlterAction::kAddConstraint &&
+                           command->constraint.kind == parser::ConstraintKind::kForeignKey;
+  return RuleOf(*command).pass + (foreign_key ? 1 : 0);
+}
+
+SqlStatus NotApplicable(const Relation& relation, const AlterCommand& command) {
+  const ObjectKind kind = relation.kind();
+  const std::string plural = kind == ObjectKind::kIndex  ? "indexes"
+                             : kind == ObjectKind::kType ? "composite types"
+                                                         : KindName(kind) + "s";
+  return SqlStatus("42809", std::string("ALTER action ") + RuleOf(command).name +
+                                " cannot be performed on relation " + Quoted(relation.name()))
+      .WithDetail("This operation is not supported for " + plural + ".");
+}
+
+SqlStatus AlterSequenceRelation(Context& c, const Relation& relation, const AlterCommand& command) {
+  SequenceDescriptor sequence = *c.catalog().FindSequence(relation.sequence->id);
+  if (command.action == AlterAction::kOwner) {
+    SQL_RETURN_IF_ERROR(TransferOwnership(c, command, &sequence));
+    const TablePtr table = c.catalog().FindTable(sequence.owned_by_table);
+    if (table != nullptr && table->owner != sequence.owner) {
+      return SqlStatus("0A000", "cannot change owner of sequence " + Quoted(sequence.name))
+          .WithDetail("Sequence " + Quoted(sequence.name) + " is linked to table " +
+                      Quoted(table->name) + ".");
+    }
+  } else if (RuleOf(command).run == SetLogged && sequence.persistence != Persistence::kTemporary) {
+    sequence.persistence = PersistenceOf(command);
+  } else {
+    return NotApplicable(relation, command);
+  }
+  return sequence == *relation.sequence ? SqlStatus() : c.Put(&sequence);
+}
+
+SqlStatus AlterIndexRelation(Context& c, const Relation& relation, const AlterCommand& command) {
+  if (command.action == AlterAction::kAlreadySo) return {};
+  if (command.action == AlterAction::kOwner) {
+    SQL_ASSIGN_OR_RETURN(const Oid owner, c.FindOwner(command.owner));
+    if (owner != relation.table->owner) {
+      c.host().Warn("42809", "cannot change owner of index " + Quoted(relation.name()));
+    }
+    return {};
+  }
+  if (RuleOf(command).run != SetTableOptions) return NotApplicable(relation, command);
+  SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(relation.table->id));
+  IndexDescriptor* index = MutableIndex(&table, relation.index);
+  SQL_RETURN_IF_ERROR(ChangeOptions(index->method, command, &index->options));
+  return c.Put(&table);
+}
+
+SqlStatus RunCommand(Context& c, const Relation& relation, const AlterCommand& command) {
+  if (relation.sequence != nullptr) return AlterSequenceRelation(c, relation, command);
+  if (relation.index) return AlterIndexRelation(c, relation, command);
+  const CommandRule& rule = RuleOf(command);
+  if (rule.kinds.find(static_cast<char>(relation.table->kind)) == std::string_view::npos) {
+    return NotApplicable(relation, command);
+  }
+  if (rule.run == nullptr) return {};
+  SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(relation.table->id));
+  SQL_RETURN_IF_ERROR(rule.run(c, &table, command));
+  return c.Put(&table);
+}
+
+}  // namespace
+
+SqlStatus AlterTable(Context& c, const parser::AlterTableStmt& statement) {
+  SQL_ASSIGN_OR_RETURN(const Relation relation,
+                       c.OpenRelation(statement.table, statement.if_exists));
+  if (!relation) return {};
+  SQL_RETURN_IF_ERROR(CheckAlterKind(relation, statement.object));
+  if (relation.table != nullptr) {
+    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *relation.table, "ALTER TABLE"));
+  }
+  std::vector<const AlterCommand*> commands;
+  commands.reserve(statement.commands.size());
+  for (const AlterCommand& command : statement.commands) commands.push_back(&command);
+  std::ranges::stable_sort(commands, {}, PassOf);
+  for (const AlterCommand* command : commands)
+    SQL_RETURN_IF_ERROR(RunCommand(c, relation, *command));
+  return {};
+}
+
+SqlStatus CheckAlterKind(const Relation& relation, ObjectKind named) {
+  if (named == relation.kind()) return {};
+  if (named == ObjectKind::kType)
+    return {"42809", Quoted(relation.name()) + " is not a composite type"};
+  if (named != ObjectKind::kTable) return WrongKind(relation.name(), named);
+  if (relation.kind() != ObjectKind::kType) return {};
+  return SqlStatus("42809", Quoted(relation.name()) + " is a composite type")
+      .WithHint("Use ALTER TYPE instead.");
+}
+
+}  // namespace borealis::ddl

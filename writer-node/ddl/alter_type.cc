@@ -1,0 +1,150 @@
+// Runs ALTER TABLE ... ALTER COLUMN ... TYPE.
+#include <algorithm>
+
+#include "common/sql/collation.h"
+#include "common/sql/io.h"
+#include "writer-node/ddl/alter_column.h"
+#include "writer-node/ddl/columns.h"
+#include "writer-node/ddl/dependencies.h"
+#include "writer-node/ddl/expressions.h"
+#include "writer-node/ddl/foreign_keys.h"
+#include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/rows.h"
+#include "writer-node/ddl/sequences.h"
+
+namespace borealis::ddl {
+namespace {
+
+SqlStatus CheckNotReadByOthers(const Context& c, const TableDescriptor& table,
+                               const ColumnDescriptor& column) {
+  for (const ColumnDescriptor& other : table.columns) {
+    if (!ReadsColumn(other.generated_sql, column.name)) continue;
+    return SqlStatus("0A000", "cannot alter type of a column used by a generated column")
+        .WithDetail("Column " + Quoted(column.name) + " is used by generated column " +
+                    Quoted(other.name) + ".");
+  }
+  for (const auto& [id, view] : c.catalog().tables()) {
+    if (!ViewReads(*view, table.oid, column.id)) continue;
+    return SqlStatus("0A000", "cannot alter type of a column used by a view or rule")
+        .WithDetail("rule _RETURN on " + Describe(c, {Object::Kind::kRelation, view->oid}) +
+                    " depends on column " + Quoted(column.name));
+  }
+  return CheckRowTypeIsNotStored(c, table);
+}
+
+// Returns the expression that computes the new value from the old row.
+SqlResult<sql::ExprPtr> BindConversion(Context& c, const TableDescriptor& old,
+                                       const parser::AlterCommand& command, const sql::Type& type) {
+  const RowExprTarget target{RowExprUse::kUsing, &old, command.name, type};
+  const std::string column = sql::QuoteIdentifier(command.name);
+  auto bound = command.expr != nullptr ? binder::BindRowExpr(*command.expr, target, c.options())
+                                       : BindStored(c, column, target);
+  if (bound.ok() ||
+      !bound.status().message().starts_with("column " + Quoted(command.name) + " is of")) {
+    return bound;
+  }
+  const std::string failure = "column " + Quoted(command.name) +
+                              " cannot be cast automatically to type " + sql::TypeName(type);
+  if (command.expr != nullptr) {
+    return SqlStatus("42804", "result of USING clause for " + failure)
+        .WithHint("You might need to add an explicit cast.");
+  }
+  return SqlStatus("42804", failure)
+      .WithHint("You might need to specify \"USING " + column + "::" + sql::FormatType(type) +
+                "\".");
+}
+
+// Returns whether every stored value of `from`, in rows and keys, is that value of `to` as well.
+bool IsWidening(const sql::Type& from, const sql::Type& to) {
+  if (!sql::SameOrder(from.collation.get(), to.collation.get())) return false;
+  if (from.oid == to.oid && from.typmod == to.typmod) return true;
+  const auto is_text = [](const sql::Type& type) {
+    return type.oid == sql::oid::kText || type.oid == sql::oid::kVarchar;
+  };
+  return is_text(from) && is_text(to) &&
+         (to.typmod < 0 || (from.typmod >= 0 && from.typmod <= to.typmod));
+}
+
+// Returns whether the conversion passes on the column in `slot`, whatever it labels it as.
+bool IsPlainColumn(const sql::Expr& expr, int slot, const sql::Type& from) {
+  if (expr.kind == sql::ExprKind::kColumn) return static_cast<int>(expr.slot) == slot;
+  const bool relabels = expr.kind == sql::ExprKind::kRelabel || expr.kind == sql::ExprKind::kTypmod;
+  return relabels && IsWidening(from, expr.type) && IsPlainColumn(*expr.args[0], slot, from);
+}
+
+// Checks that the column's default or generation expression still fits it.
+SqlStatus RebindColumnExpressions(Context& c, const TableDescriptor& table,
+                                  const ColumnDescriptor& column) {
+  const bool generated = !column.generated_sql.empty();
+  const std::string& text = generated ? column.generated_sql : column.default_sql;
+  if (text.empty()) return {};
+  const RowExprUse use = generated ? RowExprUse::kGenerated : RowExprUse::kDefault;
+  const auto bound = BindStored(c, text, {use, &table, column.name, column.type()});
+  if (bound.sqlstate() != "42804") return bound.status();
+  return {"42804", std::string(generated ? "generation expression" : "default") + " for column " +
+                       Quoted(column.name) + " cannot be cast automatically to type " +
+                       sql::TypeName(column.type())};
+}
+
+// Checks the constraints that involve the column: their types, and with `rewritten` their rows.
+SqlStatus RecheckConstraints(Context& c, const TableDescriptor& table,
+                             const ColumnDescriptor& column, bool rewritten) {
+  for (const ConstraintDescriptor& constraint : table.constraints) {
+    if (constraint.type == ConstraintType::kForeignKey) {
+      if (std::ranges::count(constraint.columns, column.id) == 0) continue;
+      SQL_RETURN_IF_ERROR(
+          CheckForeignKeyTypes(table, constraint, *c.catalog().FindTable(constraint.ref_table)));
+    } else if (ReadsColumn(constraint.check_sql, column.name)) {
+      SQL_RETURN_IF_ERROR(
+          BindStored(c, constraint.check_sql, {RowExprUse::kCheck, &table}).status());
+    } else {
+      continue;
+    }
+    if (rewritten && constraint.validated)
+      SQL_RETURN_IF_ERROR(ValidateConstraint(c, table, constraint));
+  }
+  for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(table.id)) {
+    const ConstraintDescriptor& key = inbound.child->constraints[inbound.constraint];
+    if (std::ranges::count(key.ref_columns, column.id) == 0) continue;
+    SQL_RETURN_IF_ERROR(CheckForeignKeyTypes(*inbound.child, key, table));
+    if (rewritten && key.validated) SQL_RETURN_IF_ERROR(ValidateConstraint(c, *inbound.child, key));
+  }
+  return {};
+}
+
+}  // namespace
+
+SqlStatus AlterColumnType(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
+  const TableDescriptor old = *table;
+  SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column, RequireColumn(table, command.name));
+  auto resolved = ResolveColumnType(c, command.column);
+  if (!resolved.ok()) return c.At(-1, resolved.status());
+  const sql::Type& type = *resolved;
+  SQL_RETURN_IF_ERROR(CheckColumnType(*table, column->name, type));
+  if (column->identity != 0) SQL_RETURN_IF_ERROR(CheckIdentityType(type.oid));
+  sql::ExprPtr conversion;
+  if (table->has_storage()) {
+    SQL_ASSIGN_OR_RETURN(conversion, BindConversion(c, old, command, type));
+  }
+  SQL_RETURN_IF_ERROR(CheckNotReadByOthers(c, old, *column));
+  const sql::Type before = column->type();
+  SetColumnType(type, column);
+  column->storage = 0;
+  if (conversion == nullptr) return {};
+  SQL_RETURN_IF_ERROR(RebindColumnExpressions(c, *table, *column));
+  if (column->identity != 0) {
+    SQL_RETURN_IF_ERROR(
+        ChangeSequence(c, *c.catalog().FindSequence(column->sequence), {}, type.oid));
+  }
+  if (table->has_primary_key()) SQL_RETURN_IF_ERROR(ResolveIndexTypes(c, *table, &table->primary));
+  for (IndexDescriptor& index : table->secondary) {
+    if (IndexUsesColumn(index, *column)) SQL_RETURN_IF_ERROR(ResolveIndexTypes(c, *table, &index));
+  }
+  const bool rewrite = !IsWidening(before, type) ||
+                       !IsPlainColumn(*conversion, old.ColumnPosition(column->id), before);
+  if (rewrite) SQL_RETURN_IF_ERROR(RewriteTable(c, old, table, column->id, conversion.get()));
+  SQL_RETURN_IF_ERROR(c.Put(table));
+  return RecheckConstraints(c, *table, *column, rewrite);
+}
+
+}  // namespace borealis::ddl

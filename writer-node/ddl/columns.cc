@@ -1,0 +1,191 @@
+#include "writer-node/ddl/columns.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "common/sql/collation.h"
+#include "common/sql/io.h"
+#include "common/sql/user_types.h"
+#include "writer-node/ddl/expressions.h"
+#include "writer-node/ddl/sequences.h"
+
+namespace borealis::ddl {
+namespace {
+
+using parser::ConstraintDef;
+using parser::ConstraintKind;
+
+constexpr size_t kColumnsMax = 1600;
+
+// Returns int4 for serial, and so on; 0 for any other type.
+sql::TypeOid SerialType(const parser::TypeName& type) {
+  if (type.names.size() != 1) return 0;
+  const std::string& name = type.names[0];
+  if (name == "serial" || name == "serial4") return sql::oid::kInt4;
+  if (name == "bigserial" || name == "serial8") return sql::oid::kInt8;
+  return name == "smallserial" || name == "serial2" ? sql::oid::kInt2 : 0;
+}
+
+// Refuses clauses of a column that repeat or contradict each other.
+SqlStatus CheckClauses(const Context& c, const TableDescriptor& table,
+                       const parser::ColumnDef& definition) {
+  const bool serial = SerialType(definition.type) != 0;
+  int defaults = serial ? 1 : 0;
+  int identities = 0;
+  int generated = 0;
+  bool nullable = false;
+  bool not_null = serial;
+  for (const ConstraintDef& clause : definition.constraints) {
+    defaults += clause.kind == ConstraintKind::kDefault ? 1 : 0;
+    identities += clause.kind == ConstraintKind::kIdentity ? 1 : 0;
+    generated += clause.kind == ConstraintKind::kGenerated ? 1 : 0;
+    nullable |= clause.kind == ConstraintKind::kNull;
+    not_null |= clause.kind == ConstraintKind::kNotNull || identities > 0;
+    std::string problem;
+    if (identities > 0 && generated > 0)
+      problem = "both identity and generation expression specified";
+    if (defaults > 0 && generated > 0) problem = "both default and generation expression specified";
+    if (defaults > 0 && identities > 0) problem = "both default and identity specified";
+    if (nullable && not_null) problem = "conflicting NULL/NOT NULL declarations";
+    if (defaults > 1) problem = "multiple default values specified";
+    if (identities > 1) problem = "multiple identity specifications";
+    if (generated > 1) problem = "multiple generation clauses specified";
+    if (problem.empty()) continue;
+    return c.At(clause.location, {"42601", problem + " for column " + Quoted(definition.name) +
+                                               " of table " + Quoted(table.name)});
+  }
+  return {};
+}
+
+SqlStatus MakeSerial(Context& c, const TableDescriptor& table, ColumnDescriptor* column) {
+  SQL_RETURN_IF_ERROR(CreateColumnSequence(c, table, column, {}));
+  const SequenceDescriptor& sequence = *c.catalog().FindSequence(column->sequence);
+  column->default_sql =
+      "nextval(" + sql::QuoteLiteral(StoredName(sequence.schema, sequence.name)) + "::regclass)";
+  column->not_null = true;
+  return {};
+}
+
+}  // namespace
+
+bool ContainsType(const sql::Type& type, Oid oid) {
+  if (type.oid == oid) return true;
+  if (type.definition == nullptr) return false;
+  if (type.definition->is_domain()) return ContainsType(type.definition->base, oid);
+  if (type.definition->element != 0) return ContainsType(sql::ElementType(type), oid);
+  return std::ranges::any_of(type.definition->fields, [&](const sql::RecordField& field) {
+    return ContainsType(field.type, oid);
+  });
+}
+
+SqlResult<sql::Type> ResolveColumnType(Context& c, const parser::ColumnDef& definition) {
+  SQL_ASSIGN_OR_RETURN(sql::Type type,
+                       binder::BindColumnType(definition.type, definition.collation, c.options()));
+  const catalog::TypePtr user_type = c.catalog().FindTypeByOid(type.oid);
+  if (user_type != nullptr && (c.access().On(*user_type) & catalog::kUsagePrivilege) == 0) {
+    return catalog::PermissionDenied("type", user_type->name);
+  }
+  return type;
+}
+
+void SetColumnType(const sql::Type& type, ColumnDescriptor* column) {
+  column->type_oid = type.oid;
+  column->typmod = type.typmod;
+  column->collation = type.collation != nullptr ? type.collation->oid : 0;
+  const bool plain = type.definition == nullptr && type.collation == nullptr;
+  column->link = plain ? nullptr : std::make_shared<const sql::Type>(type);
+}
+
+SqlStatus CheckColumnType(const TableDescriptor& table, const std::string& column,
+                          const sql::Type& type) {
+  if (sql::FindType(type)->type_type == 'p' || type.oid == sql::oid::kUnknown ||
+      type.oid == sql::oid::kRecordArray) {
+    return {"42P16", "column " + Quoted(column) + " has pseudo-type " + sql::TypeName(type)};
+  }
+  if (table.oid != 0 && ContainsType(type, table.RowTypeOid())) {
+    return {"42P16", "composite type " + table.name + " cannot be made a member of itself"};
+  }
+  return {};
+}
+
+SqlResult<ColumnDescriptor*> AppendColumn(TableDescriptor* table, const std::string& name,
+                                          const sql::Type& type) {
+  if (table->FindColumn(name) != nullptr) {
+    return SqlStatus("42701", "column " + Quoted(name) + " specified more than once");
+  }
+  if (table->visible_columns() + table->dropped_attnums.size() >= kColumnsMax) {
+    return SqlStatus("54011", "tables can have at most 1600 columns");
+  }
+  SQL_RETURN_IF_ERROR(CheckColumnType(*table, name, type));
+  ColumnDescriptor column;
+  column.id = std::exchange(table->next_column, table->next_column.Next());
+  column.name = name;
+  SetColumnType(type, &column);
+  const auto position = static_cast<std::ptrdiff_t>(table->visible_columns());
+  return &*table->columns.insert(table->columns.begin() + position, std::move(column));
+}
+
+SqlStatus DefineColumn(Context& c, TableDescriptor* table, const parser::ColumnDef& definition,
+                       std::vector<ConstraintClause>* clauses) {
+  sql::Type type{SerialType(definition.type)};
+  const bool serial = type.oid != 0;
+  if (!serial) {
+    SQL_ASSIGN_OR_RETURN(type, ResolveColumnType(c, definition));
+  } else if (definition.type.array_dimensions > 0) {
+    return c.At(definition.type.location, {"0A000", "array of serial is not implemented"});
+  }
+  SQL_RETURN_IF_ERROR(CheckClauses(c, *table, definition));
+  SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column, AppendColumn(table, definition.name, type));
+  if (serial) SQL_RETURN_IF_ERROR(MakeSerial(c, *table, column));
+  for (const ConstraintDef& clause : definition.constraints) {
+    if (clause.kind == ConstraintKind::kNotNull) {
+      column->not_null = true;
+    } else if (clause.kind == ConstraintKind::kDefault) {
+      SQL_ASSIGN_OR_RETURN(column->default_sql, StoreDefault(c, *clause.expr, column->name, type));
+    } else if (clause.kind == ConstraintKind::kIdentity) {
+      SQL_RETURN_IF_ERROR(CreateColumnSequence(c, *table, column, clause.sequence));
+      column->identity = clause.identity_always ? 'a' : 'd';
+      column->not_null = true;
+    } else if (clause.kind != ConstraintKind::kNull && clause.kind != ConstraintKind::kGenerated) {
+      clauses->push_back({&clause, {column->name}});
+    }
+  }
+  return {};
+}
+
+SqlStatus DefineGenerated(Context& c, TableDescriptor* table,
+                          const std::vector<const parser::ColumnDef*>& definitions) {
+  std::vector<ColumnId> read;
+  for (const parser::ColumnDef* definition : definitions) {
+    for (const ConstraintDef& clause : definition->constraints) {
+      if (clause.kind != ConstraintKind::kGenerated) continue;
+      SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column, RequireColumn(table, definition->name));
+      SQL_ASSIGN_OR_RETURN(StoredExpr stored, StoreExpr(c, *clause.expr,
+                                                        {RowExprUse::kGenerated, table,
+                                                         column->name, column->type()}));
+      column->generated_sql = std::move(stored.sql);
+      for (const ColumnId id : ColumnsRead(*stored.bound, *table)) read.push_back(id);
+    }
+  }
+  for (const ColumnId id : read) {
+    const ColumnDescriptor& source = *table->FindColumn(id);
+    if (source.generated_sql.empty()) continue;
+    return SqlStatus("42P17", "cannot use generated column " + Quoted(source.name) +
+                                  " in column generation expression")
+        .WithDetail("A generated column cannot reference another generated column.");
+  }
+  return {};
+}
+
+std::string ColumnOfRelation(const TableDescriptor& table, const std::string& column) {
+  return "column " + Quoted(column) + " of relation " + Quoted(table.name);
+}
+
+SqlResult<ColumnDescriptor*> RequireColumn(TableDescriptor* table, const std::string& name) {
+  const ColumnDescriptor* found = table->FindColumn(name);
+  if (found == nullptr)
+    return SqlStatus("42703", ColumnOfRelation(*table, name) + " does not exist");
+  return &table->columns[static_cast<size_t>(found - table->columns.data())];
+}
+
+}  // namespace borealis::ddl

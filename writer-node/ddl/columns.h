@@ -1,0 +1,37 @@
+// Defines columns, for CREATE TABLE and ALTER TABLE.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "writer-node/ddl/constraints.h"
+#include "writer-node/ddl/context.h"
+
+namespace borealis::ddl {
+
+// Returns the type that a definition names, which the role must be allowed to use.
+SqlResult<sql::Type> ResolveColumnType(Context& c, const parser::ColumnDef& definition);
+void SetColumnType(const sql::Type& type, ColumnDescriptor* column);
+// Fails if the table cannot have a column of that type: a pseudo-type, or its own row type.
+SqlStatus CheckColumnType(const TableDescriptor& table, const std::string& column,
+                          const sql::Type& type);
+// Appends a plain column, before the hidden row id. The result is valid until the next is added.
+SqlResult<ColumnDescriptor*> AppendColumn(TableDescriptor* table, const std::string& name,
+                                          const sql::Type& type);
+
+// Appends a column with its default, identity and NOT NULL. Its other constraints go to `clauses`.
+SqlStatus DefineColumn(Context& c, TableDescriptor* table, const parser::ColumnDef& definition,
+                       std::vector<ConstraintClause>* clauses);
+// Stores the generation expressions of the definitions. Requires that the table has all columns.
+SqlStatus DefineGenerated(Context& c, TableDescriptor* table,
+                          const std::vector<const parser::ColumnDef*>& definitions);
+
+// Returns the column of that name; 42703 if there is none.
+SqlResult<ColumnDescriptor*> RequireColumn(TableDescriptor* table, const std::string& name);
+// Returns `column "c" of relation "t"`.
+std::string ColumnOfRelation(const TableDescriptor& table, const std::string& column);
+
+// Returns whether values of `type` contain values of the type with that OID, or are such.
+bool ContainsType(const sql::Type& type, Oid oid);
+
+}  // namespace borealis::ddl

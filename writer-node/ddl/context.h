@@ -1,0 +1,152 @@
+// Gives one DDL statement its view of the catalog: look-ups, access checks and writes. Private to
+// this module, as are all headers but ddl.h.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/sql/expr.h"
+#include "writer-node/catalog/ddl.h"
+#include "writer-node/catalog/privileges.h"
+#include "writer-node/ddl/ddl.h"
+#include "writer-node/ddl/names.h"
+
+namespace borealis::ddl {
+
+using catalog::ColumnDescriptor;
+using catalog::ConstraintDescriptor;
+using catalog::ConstraintType;
+using catalog::IndexColumn;
+using catalog::IndexDescriptor;
+using catalog::Oid;
+using catalog::Persistence;
+using catalog::RelationKind;
+using catalog::SchemaDescriptor;
+using catalog::SequenceDescriptor;
+using catalog::TableDescriptor;
+using catalog::TablePtr;
+using catalog::TypeDescriptor;
+using parser::ObjectKind;
+using sql::SqlResult;
+using sql::SqlStatus;
+
+// Anything that has a name in pg_class. An index comes with its table.
+struct Relation {
+  TablePtr table;
+  IndexId index;
+  catalog::SequencePtr sequence;
+
+  explicit operator bool() const { return table != nullptr || sequence != nullptr; }
+  ObjectKind kind() const;
+  const std::string& name() const;
+  const std::string& schema() const { return sequence ? sequence->schema : table->schema; }
+};
+
+// Where a new object goes.
+struct Placement {
+  Oid schema_oid = 0;
+  std::string schema;
+  Persistence persistence = Persistence::kPermanent;
+};
+
+// Returns "table", "materialized view" and so on.
+std::string KindName(ObjectKind kind);
+// Returns "TABLE", "MATERIALIZED VIEW" and so on.
+std::string KindKeyWords(ObjectKind kind);
+// Returns 42809 `"name" is not a table` or its like.
+SqlStatus WrongKind(const std::string& name, ObjectKind wanted);
+// Returns the name as the statement wrote it.
+std::string NameAsWritten(const parser::RelationName& name);
+
+class Context {
+ public:
+  Context(Host& host, std::string_view text);
+
+  // Reads the transaction's catalog. Call it first; Put() and Remove() call it again.
+  SqlStatus Refresh();
+  // Descriptors found here stay valid to the end of the statement, but do not change.
+  const catalog::CatalogSnapshot& catalog() const { return *options_.catalog; }
+  Host& host() { return host_; }
+  txn::Txn* txn() { return host_.txn(); }
+  catalog::Ddl& store() { return store_; }
+  Oid role() const { return options_.role; }
+  Oid database() const { return catalog().database().oid; }
+  catalog::RoleAccess access() const { return {catalog(), role()}; }
+  // Returns the options for binding parts of the statement, and for binding stored expressions.
+  const binder::BindOptions& options() const { return options_; }
+  binder::BindOptions StoredOptions() const;
+  sql::EvalContext* eval() { return &eval_; }
+  // Makes CREATE SCHEMA's elements go to the new schema and belong to its owner.
+  void EnterSchema(const SchemaDescriptor& schema);
+
+  void Notice(std::string sqlstate, std::string message, std::string detail = "");
+  // Gives an error the position of a byte offset in the statement.
+  SqlStatus At(int location, SqlStatus error) const;
+  // Translates the outcome of a call on the transaction or the catalog.
+  SqlStatus Translate(const Status& status);
+  template <typename T>
+  SqlResult<T> Translate(Result<T> result) {
+    if (!result.ok()) return Translate(result.status());
+    return std::move(result).value();
+  }
+
+  template <typename T>
+  SqlStatus Put(T* descriptor) {
+    SQL_RETURN_IF_ERROR(Translate(store_.Put(descriptor)));
+    return Refresh();
+  }
+  template <typename T>
+  SqlStatus Remove(const T& descriptor) {
+    SQL_RETURN_IF_ERROR(Translate(store_.Remove(descriptor)));
+    return Refresh();
+  }
+
+  // Returns the schemas in which to look for a name. 3F000 for a schema that does not exist, unless
+  // `missing_ok`.
+  SqlResult<std::vector<std::string>> SchemasFor(const parser::RelationName& name,
+                                                 bool missing_ok) const;
+  // Returns an empty Relation if there is none and `missing_ok`, else 42P01.
+  SqlResult<Relation> FindRelation(const parser::RelationName& name, bool missing_ok) const;
+  // Finds a relation to change. With `if_exists`, a missing one is a notice and an empty result.
+  SqlResult<Relation> OpenRelation(const parser::RelationName& name, bool if_exists);
+  // Refuses system catalogs, other sessions' temporary relations, and those of another owner.
+  SqlStatus RequireOwner(const Relation& relation) const;
+  SqlStatus RequireUserTable(const TableDescriptor& table) const;
+  // Waits for other DDL of this writer on the table, and returns a copy to change.
+  SqlResult<TableDescriptor> Edit(TableId table);
+
+  // Chooses the schema of a new object and checks the right to create there.
+  SqlResult<Placement> Place(const parser::RelationName& name);
+  // Fills in what all new objects have: database, schema, name and owner.
+  template <typename T>
+  void Locate(const Placement& placement, const std::string& name, T* descriptor) const {
+    descriptor->database = database();
+    descriptor->schema_oid = placement.schema_oid;
+    descriptor->schema = placement.schema;
+    descriptor->name = name;
+    descriptor->owner = role();
+  }
+  // Returns whether a relation of that name may be created: false, with a notice, if there is one
+  // and `if_not_exists`; else 42P07.
+  SqlResult<bool> CheckNameIsFree(const std::string& schema, const std::string& name,
+                                  bool if_not_exists);
+  // Returns the role that OWNER TO or AUTHORIZATION names; "" is the current one.
+  SqlResult<Oid> FindOwner(const std::string& name) const;
+  // Returns a name as messages show it: qualified unless the search path finds its schema.
+  std::string DisplayName(const std::string& schema, const std::string& name) const;
+
+ private:
+  SqlResult<Placement> PlaceTemporary();
+
+  Host& host_;
+  catalog::Ddl store_;
+  binder::BindOptions options_;
+  sql::EvalContext eval_;
+  std::vector<catalog::SnapshotPtr> seen_;  // keeps descriptors valid
+  std::optional<SchemaDescriptor> entered_;
+};
+
+}  // namespace borealis::ddl

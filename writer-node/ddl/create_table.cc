@@ -1,0 +1,173 @@
+// Runs CREATE TABLE and CREATE TYPE ... AS (...).
+#include <algorithm>
+#include <map>
+
+#include "writer-node/ddl/columns.h"
+#include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/options.h"
+#include "writer-node/ddl/sequences.h"
+#include "writer-node/ddl/tables.h"
+
+namespace borealis::ddl {
+namespace {
+
+// A LIKE clause whose columns have been copied.
+struct LikeSource {
+  const parser::LikeClause* clause = nullptr;
+  TablePtr table;
+  std::map<ColumnId, ColumnId> copies;
+
+  void Translate(std::vector<ColumnId>* ids) const {
+    for (ColumnId& id : *ids) id = copies.at(id);
+  }
+};
+
+SqlResult<LikeSource> CopyColumns(Context& c, const parser::LikeClause& like,
+                                  TableDescriptor* table) {
+  auto found = c.FindRelation(like.table, false);
+  if (!found.ok()) return c.At(like.table.location, found.status());
+  if (found->index || found->sequence != nullptr) {
+    return c.At(like.table.location,
+                {"42809", "relation " + Quoted(found->name()) + " is invalid in LIKE clause"});
+  }
+  LikeSource source{&like, found->table, {}};
+  if (source.table->kind != RelationKind::kComposite) {
+    SQL_RETURN_IF_ERROR(c.access().RequireOnTable(*source.table, catalog::kSelectPrivilege));
+  }
+  for (const ColumnDescriptor& original : source.table->columns) {
+    if (original.hidden) continue;
+    SQL_ASSIGN_OR_RETURN(ColumnDescriptor * copy,
+                         AppendColumn(table, original.name, original.type()));
+    source.copies[original.id] = copy->id;
+    copy->not_null = original.not_null;
+    if (like.defaults) copy->default_sql = original.default_sql;
+    if (like.generated) copy->generated_sql = original.generated_sql;
+    if (like.comments) copy->comment = original.comment;
+    if (!like.identity || original.identity == 0) continue;
+    copy->identity = original.identity;
+    SQL_RETURN_IF_ERROR(CreateColumnSequence(c, *table, copy, {},
+                                             c.catalog().FindSequence(original.sequence).get()));
+  }
+  return source;
+}
+
+SqlStatus CopyIndex(Context& c, const LikeSource& source, IndexDescriptor index,
+                    TableDescriptor* table) {
+  const ConstraintDescriptor* constraint = source.table->ConstraintOf(index.id);
+  index.id = IndexId();
+  index.oid = 0;
+  index.name.clear();
+  index.clustered = false;
+  if (!source.clause->comments) index.comment.clear();
+  for (IndexColumn& key : index.columns) {
+    if (key.column) key.column = source.copies.at(key.column);
+  }
+  source.Translate(&index.included);
+  if (constraint != nullptr) {
+    return AddKeyConstraint(c, table, std::move(index), constraint->initially_deferred, true);
+  }
+  index.id = NextIndexId(table);
+  index.name = ChooseIndexName(c, *table, index, "idx");
+  table->secondary.push_back(std::move(index));
+  return {};
+}
+
+SqlStatus CopyConstraints(Context& c, const LikeSource& source, TableDescriptor* table) {
+  for (ConstraintDescriptor check : source.table->constraints) {
+    if (!source.clause->constraints || check.type != ConstraintType::kCheck) continue;
+    SQL_RETURN_IF_ERROR(CheckConstraintNameIsFree(*table, check.name));
+    check.oid = 0;
+    check.validated = true;
+    if (!source.clause->comments) check.comment.clear();
+    source.Translate(&check.columns);
+    table->constraints.push_back(std::move(check));
+  }
+  if (!source.clause->indexes) return {};
+  if (source.table->has_primary_key()) {
+    SQL_RETURN_IF_ERROR(CopyIndex(c, source, source.table->primary, table));
+  }
+  for (const IndexDescriptor& index : source.table->secondary) {
+    SQL_RETURN_IF_ERROR(CopyIndex(c, source, index, table));
+  }
+  return {};
+}
+
+}  // namespace
+
+SqlResult<TableDescriptor> NewRelation(Context& c, const Placement& placement,
+                                       const std::string& name, RelationKind kind) {
+  TableDescriptor table;
+  c.Locate(placement, name, &table);
+  table.kind = kind;
+  table.persistence = placement.persistence;
+  SQL_ASSIGN_OR_RETURN_BASE(table.id, c.host().catalog()->NewTableId());
+  SQL_ASSIGN_OR_RETURN_BASE(table.oid, c.store().NewOid());
+  if (kind != RelationKind::kComposite) {
+    table.acl = catalog::InitialAcl(c.catalog(), catalog::AclKind::kRelation, table.schema_oid,
+                                    table.owner);
+  }
+  return table;
+}
+
+SqlStatus SetOnCommit(Context& c, parser::OnCommitAction action, TableDescriptor* table) {
+  if (action == parser::OnCommitAction::kNone) return {};
+  if (table->persistence != Persistence::kTemporary) {
+    return {"42P16", "ON COMMIT can only be used on temporary tables"};
+  }
+  if (action == parser::OnCommitAction::kPreserveRows) return {};
+  table->on_commit = action == parser::OnCommitAction::kDrop ? catalog::OnCommit::kDrop
+                                                             : catalog::OnCommit::kDeleteRows;
+  c.host().RequestOnCommitActions();
+  return {};
+}
+
+SqlStatus CreateTable(Context& c, const parser::CreateTableStmt& statement) {
+  SQL_ASSIGN_OR_RETURN(const Placement placement, c.Place(statement.table));
+  const std::string& name = statement.table.name;
+  SQL_ASSIGN_OR_RETURN(const bool free,
+                       c.CheckNameIsFree(placement.schema, name, statement.if_not_exists));
+  if (!free) return {};
+  SQL_ASSIGN_OR_RETURN(TableDescriptor table,
+                       NewRelation(c, placement, name, RelationKind::kTable));
+  SQL_RETURN_IF_ERROR(SetOnCommit(c, statement.on_commit, &table));
+  SQL_RETURN_IF_ERROR(SetOptions("table", statement.options, &table.options));
+  std::vector<ConstraintClause> clauses;
+  std::vector<const parser::ColumnDef*> definitions;
+  std::vector<LikeSource> sources;
+  for (size_t i = 0; i <= statement.columns.size(); ++i) {
+    for (const parser::LikeClause& like : statement.likes) {
+      if (like.position != i) continue;
+      SQL_ASSIGN_OR_RETURN(LikeSource source, CopyColumns(c, like, &table));
+      sources.push_back(std::move(source));
+    }
+    if (i == statement.columns.size()) break;
+    definitions.push_back(&statement.columns[i]);
+    SQL_RETURN_IF_ERROR(DefineColumn(c, &table, statement.columns[i], &clauses));
+  }
+  SQL_RETURN_IF_ERROR(DefineGenerated(c, &table, definitions));
+  for (const parser::ConstraintDef& definition : statement.constraints) {
+    clauses.push_back({&definition, definition.columns});
+  }
+  std::ranges::stable_sort(
+      clauses, {}, [](const ConstraintClause& clause) { return clause.definition->location; });
+  for (const LikeSource& source : sources) SQL_RETURN_IF_ERROR(CopyConstraints(c, source, &table));
+  SQL_RETURN_IF_ERROR(AddConstraints(c, &table, std::move(clauses), true));
+  return c.Put(&table);
+}
+
+SqlStatus CreateComposite(Context& c, const parser::CreateCompositeStmt& statement) {
+  SQL_ASSIGN_OR_RETURN(const Placement placement, c.Place(statement.name));
+  const std::string& name = statement.name.name;
+  if (c.catalog().FindTable(placement.schema, name) != nullptr) {
+    return {"42710", "type " + Quoted(name) + " already exists"};
+  }
+  SQL_ASSIGN_OR_RETURN(TableDescriptor type,
+                       NewRelation(c, placement, name, RelationKind::kComposite));
+  for (const parser::ColumnDef& definition : statement.columns) {
+    SQL_ASSIGN_OR_RETURN(const sql::Type field, ResolveColumnType(c, definition));
+    SQL_RETURN_IF_ERROR(AppendColumn(&type, definition.name, field).status());
+  }
+  return c.Put(&type);
+}
+
+}  // namespace borealis::ddl

@@ -1,0 +1,109 @@
+// Finds the objects that a DROP statement names.
+#include "writer-node/ddl/drop.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "writer-node/ddl/schemas.h"
+#include "writer-node/ddl/sequences.h"
+#include "writer-node/ddl/types.h"
+
+namespace borealis::ddl {
+namespace {
+
+using Found = SqlResult<std::optional<Object>>;
+
+SqlStatus UseOtherDrop(const Relation& relation, ObjectKind named) {
+  const ObjectKind kind = relation.kind();
+  return WrongKind(relation.name(), named)
+      .WithHint("Use DROP " + KindKeyWords(kind) + " to remove " +
+                (kind == ObjectKind::kIndex ? "an " : "a ") + KindName(kind) + ".");
+}
+
+SqlStatus RequiredBy(const Context& c, const std::string& what, const Object& owner) {
+  const std::string by = Describe(c, owner);
+  return SqlStatus("2BP01", "cannot drop " + what + " because " + by + " requires it")
+      .WithHint("You can drop " + by + " instead.");
+}
+
+Found FindRelationToDrop(Context& c, const parser::RelationName& name, ObjectKind kind) {
+  SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(name, true));
+  if (!relation) return std::optional<Object>();
+  if (relation.kind() != kind) return UseOtherDrop(relation, kind);
+  SQL_RETURN_IF_ERROR(c.RequireOwner(relation));
+  if (relation.sequence != nullptr) {
+    const SequenceDescriptor& sequence = *relation.sequence;
+    const Object object{Object::Kind::kSequence, sequence.oid};
+    if (!IsIdentitySequence(c.catalog(), sequence)) return std::optional(object);
+    return RequiredBy(c, Describe(c, object),
+                      {Object::Kind::kColumn, c.catalog().FindTable(sequence.owned_by_table)->oid,
+                       sequence.owned_by_column.value()});
+  }
+  const TableDescriptor& table = *relation.table;
+  if (!relation.index) return std::optional(Object{Object::Kind::kRelation, table.oid});
+  const Object index{Object::Kind::kIndex, table.oid, table.FindIndex(relation.index)->oid};
+  const ConstraintDescriptor* constraint = table.ConstraintOf(relation.index);
+  if (constraint == nullptr) return std::optional(index);
+  return RequiredBy(c, Describe(c, index), {Object::Kind::kConstraint, table.oid, constraint->oid});
+}
+
+Found FindTypeToDrop(Context& c, const parser::RelationName& name, ObjectKind kind) {
+  SQL_ASSIGN_OR_RETURN(const UserType found, OpenType(c, name, kind, true));
+  if (found.type != nullptr) return std::optional(Object{Object::Kind::kType, found.type->oid});
+  if (found.relation == nullptr) return std::optional<Object>();
+  const Object relation{Object::Kind::kRelation, found.relation->oid};
+  if (found.relation->kind == RelationKind::kComposite) return std::optional(relation);
+  return RequiredBy(c, "type " + c.DisplayName(found.relation->schema, name.name), relation);
+}
+
+Found FindToDrop(Context& c, const parser::RelationName& name, ObjectKind kind) {
+  if (kind == ObjectKind::kType || kind == ObjectKind::kDomain)
+    return FindTypeToDrop(c, name, kind);
+  if (kind == ObjectKind::kCollation) {
+    SQL_ASSIGN_OR_RETURN(const catalog::CollationPtr collation, OpenCollation(c, name, true));
+    if (collation == nullptr) return std::optional<Object>();
+    return std::optional(Object{Object::Kind::kCollation, collation->oid});
+  }
+  if (kind != ObjectKind::kSchema) return FindRelationToDrop(c, name, kind);
+  if (c.catalog().FindSchema(name.name) == nullptr) return std::optional<Object>();
+  SQL_ASSIGN_OR_RETURN(const SchemaDescriptor schema, OpenSchema(c, name.name));
+  return std::optional(Object{Object::Kind::kSchema, schema.oid});
+}
+
+SqlStatus NothingToDrop(const Context& c, const parser::RelationName& name, ObjectKind kind) {
+  SQL_RETURN_IF_ERROR(c.SchemasFor(name, false).status());
+  if (kind == ObjectKind::kSchema)
+    return {"3F000", "schema " + Quoted(name.name) + " does not exist"};
+  if (kind == ObjectKind::kType || kind == ObjectKind::kDomain) {
+    return {"42704", "type " + Quoted(NameAsWritten(name)) + " does not exist"};
+  }
+  const bool relation = kind != ObjectKind::kIndex && kind != ObjectKind::kCollation;
+  return {relation ? "42P01" : "42704",
+          KindName(kind) + " " + Quoted(name.name) + " does not exist"};
+}
+
+}  // namespace
+
+SqlStatus Drop(Context& c, const parser::DropStmt& statement) {
+  if (statement.concurrently) {
+    SQL_RETURN_IF_ERROR(c.host().RequireOwnTransaction("DROP INDEX CONCURRENTLY"));
+    if (statement.names.size() > 1) {
+      return {"0A000", "DROP INDEX CONCURRENTLY does not support dropping multiple objects"};
+    }
+    if (statement.cascade) return {"0A000", "DROP INDEX CONCURRENTLY does not support CASCADE"};
+  }
+  std::vector<Object> objects;
+  for (const parser::RelationName& name : statement.names) {
+    SQL_ASSIGN_OR_RETURN(const std::optional<Object> found, FindToDrop(c, name, statement.object));
+    if (found) {
+      objects.push_back(*found);
+      continue;
+    }
+    SqlStatus missing = NothingToDrop(c, name, statement.object);
+    if (!statement.if_exists) return missing;
+    c.Notice("00000", missing.message() + ", skipping");
+  }
+  return DropObjects(c, objects, statement.cascade);
+}
+
+}  // namespace borealis::ddl

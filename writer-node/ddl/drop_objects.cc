@@ -1,0 +1,189 @@
+// Finds all that has to go with the objects of a DROP, reports it, and removes it.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "writer-node/ddl/alter_column.h"
+#include "writer-node/ddl/drop.h"
+#include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/rows.h"
+#include "writer-node/executor/deferred.h"
+
+namespace borealis::ddl {
+namespace {
+
+using Kind = Object::Kind;
+
+constexpr size_t kReportedMax = 100;
+
+struct Doomed {
+  Object object;
+  Object cause;  // what it depends on
+};
+
+class DropPlan {
+ public:
+  DropPlan(const catalog::CatalogSnapshot& catalog, const std::vector<Object>& objects)
+      : silent_(objects.begin(), objects.end()) {
+    // Depth first, with a stack of its own: a chain of views may be of any length.
+    std::vector<Doomed> stack;
+    for (auto it = objects.rbegin(); it != objects.rend(); ++it) stack.push_back({*it, *it});
+    while (!stack.empty()) {
+      const Doomed next = stack.back();
+      stack.pop_back();
+      if (!all_.insert(next.object).second) continue;
+      order_.push_back(next);
+      const std::vector<Dependent> dependents = DependentsOf(catalog, next.object);
+      for (auto it = dependents.rbegin(); it != dependents.rend(); ++it) {
+        if (it->automatic) silent_.insert(it->object);
+        stack.push_back({it->object, next.object});
+      }
+    }
+    std::erase_if(order_, [this](const Doomed& d) { return GoesWithItsOwner(d.object); });
+  }
+
+  const std::vector<Doomed>& order() const { return order_; }
+  bool needs_cascade(const Object& object) const { return !silent_.contains(object); }
+
+ private:
+  bool GoesWithItsOwner(const Object& object) const {
+    if (object.kind < Kind::kColumn) return false;
+    if (object.kind == Kind::kDefault && all_.contains({Kind::kColumn, object.oid, object.part})) {
+      return true;
+    }
+    return all_.contains(
+        {object.kind == Kind::kDomainCheck ? Kind::kType : Kind::kRelation, object.oid});
+  }
+
+  std::set<Object> silent_;
+  std::set<Object> all_;
+  std::vector<Doomed> order_;
+};
+
+// Describes what `doomed` depends on. A column depends on a relation through its row type.
+std::string DescribeCause(const Context& c, const Doomed& doomed) {
+  const bool typed = doomed.object.kind == Kind::kColumn || doomed.object.kind == Kind::kType;
+  if (!typed || doomed.cause.kind != Kind::kRelation) return Describe(c, doomed.cause);
+  const TablePtr table = c.catalog().FindTableByOid(doomed.cause.oid);
+  return "type " + c.DisplayName(table->schema, table->name);
+}
+
+SqlStatus ReportDependents(Context& c, const DropPlan& plan, const std::vector<Object>& objects,
+                           bool cascade) {
+  std::string lines;
+  size_t count = 0;
+  for (const Doomed& doomed : plan.order()) {
+    if (!plan.needs_cascade(doomed.object) || ++count > kReportedMax) continue;
+    if (count > 1) lines += '\n';
+    const std::string what = Describe(c, doomed.object);
+    lines +=
+        cascade ? "drop cascades to " + what : what + " depends on " + DescribeCause(c, doomed);
+  }
+  if (count == 0) return {};
+  if (count > kReportedMax)
+    lines += "\nand " + std::to_string(count - kReportedMax) + " other objects";
+  if (!cascade) {
+    return SqlStatus("2BP01",
+                     objects.size() == 1
+                         ? "cannot drop " + Describe(c, objects[0]) +
+                               " because other objects depend on it"
+                         : "cannot drop desired object(s) because other objects depend on them")
+        .WithDetail(std::move(lines))
+        .WithHint("Use DROP ... CASCADE to drop the dependent objects too.");
+  }
+  if (count == 1) {
+    c.Notice("00000", std::move(lines));
+  } else {
+    c.Notice("00000", "drop cascades to " + std::to_string(count) + " other objects",
+             std::move(lines));
+  }
+  return {};
+}
+
+SqlStatus RemoveColumn(const Context& c, TableDescriptor* table, ColumnId id) {
+  SQL_RETURN_IF_ERROR(CheckRowTypeIsNotStored(c, *table));
+  // Rows keep their values for it, which readers skip; its id is never used again.
+  const auto attnum = static_cast<uint32_t>(table->AttNum(id));
+  table->dropped_attnums.insert(std::ranges::upper_bound(table->dropped_attnums, attnum), attnum);
+  table->columns.erase(table->columns.begin() + table->ColumnPosition(id));
+  return {};
+}
+
+// Removes parts of one table. Returns true if its primary key was among them.
+SqlResult<bool> RemoveParts(const Context& c, TableDescriptor* table,
+                            const std::vector<Object>& parts) {
+  const bool had_key = table->has_primary_key();
+  for (const Object& part : parts) {
+    if (part.kind == Kind::kColumn) {
+      SQL_RETURN_IF_ERROR(RemoveColumn(c, table, ColumnId(part.part)));
+    } else if (part.kind == Kind::kDefault) {
+      table->columns[static_cast<size_t>(table->ColumnPosition(ColumnId(part.part)))]
+          .default_sql.clear();
+    } else if (part.kind == Kind::kIndex) {
+      std::erase_if(table->secondary, [&](const IndexDescriptor& i) { return i.oid == part.part; });
+    } else {
+      std::erase_if(table->constraints,
+                    [&](const ConstraintDescriptor& k) { return k.oid == part.part; });
+    }
+  }
+  return had_key && !table->has_primary_key();
+}
+
+SqlStatus AlterSurvivor(Context& c, Oid oid, const std::vector<Object>& parts) {
+  const TablePtr old = c.catalog().FindTableByOid(oid);
+  SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(old->id));
+  SQL_ASSIGN_OR_RETURN(const bool lost_key, RemoveParts(c, &table, parts));
+  if (lost_key) {
+    AddRowId(&table);
+    SQL_RETURN_IF_ERROR(RewriteTable(c, *old, &table));
+  }
+  return c.Put(&table);
+}
+
+SqlStatus RemoveSchema(Context& c, const SchemaDescriptor& schema) {
+  catalog::DatabaseDescriptor database = c.catalog().database();
+  const auto in_schema = [&](const catalog::DefaultAcl& entry) {
+    return entry.schema == schema.oid;
+  };
+  if (std::erase_if(database.default_acls, in_schema) > 0) SQL_RETURN_IF_ERROR(c.Put(&database));
+  return c.Translate(c.store().Remove(schema));
+}
+
+// Removes an object that is not part of a relation. Leaves the context's catalog as it is.
+SqlStatus RemoveWhole(Context& c, const Object& object) {
+  const catalog::CatalogSnapshot& catalog = c.catalog();
+  const auto remove = [&](const auto& found) { return c.Translate(c.store().Remove(*found)); };
+  if (object.kind == Kind::kSequence) return remove(catalog.FindSequenceByOid(object.oid));
+  if (object.kind == Kind::kType) return remove(catalog.FindTypeByOid(object.oid));
+  if (object.kind == Kind::kCollation) return remove(catalog.FindCollationByOid(object.oid));
+  if (object.kind == Kind::kSchema) return RemoveSchema(c, *catalog.FindSchemaByOid(object.oid));
+  if (object.kind == Kind::kDomainCheck) {
+    TypeDescriptor domain = *catalog.FindTypeByOid(object.oid);
+    std::erase_if(domain.checks,
+                  [&](const catalog::DomainCheck& k) { return k.oid == object.part; });
+    return c.Put(&domain);
+  }
+  const TablePtr table = catalog.FindTableByOid(object.oid);
+  SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *table, "DROP TABLE"));
+  return remove(table);
+}
+
+}  // namespace
+
+SqlStatus DropObjects(Context& c, const std::vector<Object>& objects, bool cascade, bool quiet) {
+  const DropPlan plan(c.catalog(), objects);
+  if (!quiet) SQL_RETURN_IF_ERROR(ReportDependents(c, plan, objects, cascade));
+  std::map<Oid, std::vector<Object>> parts;
+  std::vector<Object> wholes;
+  for (const Doomed& doomed : plan.order()) {
+    const Object& object = doomed.object;
+    const bool part = object.kind >= Kind::kColumn && object.kind != Kind::kDomainCheck;
+    (part ? parts[object.oid] : wholes).push_back(object);
+  }
+  // The tables that stay go first: their rows may have to be read with the types that go.
+  for (const auto& [oid, of_table] : parts) SQL_RETURN_IF_ERROR(AlterSurvivor(c, oid, of_table));
+  for (const Object& object : wholes) SQL_RETURN_IF_ERROR(RemoveWhole(c, object));
+  return c.Refresh();
+}
+
+}  // namespace borealis::ddl

@@ -1,0 +1,90 @@
+#include "writer-node/ddl/operator_classes.h"
+
+#include <string_view>
+
+#include "writer-node/ddl/names.h"
+
+namespace borealis::ddl {
+namespace {
+
+// A class that is not the default of its type. The default ones are named after the type.
+struct OperatorClass {
+  std::string_view method;
+  std::string_view name;
+  std::string_view family;
+};
+
+constexpr OperatorClass kOperatorClasses[] = {
+    {"btree", "text_pattern_ops", "text"},
+    {"btree", "varchar_pattern_ops", "text"},
+    {"btree", "varchar_ops", "text"},
+    {"btree", "bpchar_pattern_ops", "bpchar"},
+    {"btree", "cidr_ops", "inet"},
+    {"hash", "text_pattern_ops", "text"},
+    {"hash", "varchar_pattern_ops", "text"},
+    {"hash", "varchar_ops", "text"},
+    {"hash", "bpchar_pattern_ops", "bpchar"},
+    {"hash", "cidr_ops", "inet"},
+    {"gin", "jsonb_path_ops", "jsonb"},
+    {"gist", "inet_ops", "inet"},
+};
+
+// Returns the name of the type whose classes serve this one.
+std::string FamilyOf(const sql::Type& type) {
+  const sql::TypeInfo& info = *sql::FindType(sql::BaseType(type));
+  if (info.category == sql::TypeCategory::kArray) return "array";
+  if (info.category == sql::TypeCategory::kEnum) return "enum";
+  if (info.category == sql::TypeCategory::kComposite) return "record";
+  if (info.oid == sql::oid::kVarchar) return "text";
+  return info.oid == sql::oid::kCidr ? "inet" : std::string(info.name);
+}
+
+// Returns "" if there is none.
+std::string DefaultClass(const std::string& method, const sql::Type& type) {
+  const std::string family = FamilyOf(type);
+  const bool container = family == "array" || family == "jsonb";
+  if (method == "gin") return container ? family + "_ops" : "";
+  if (method == "spgist") return family == "text" || family == "inet" ? family + "_ops" : "";
+  if (method == "gist" || !sql::IsOrdered(type)) return "";
+  if (method != "brin") return family + "_ops";
+  if (container || family == "enum" || family == "record" || family == "bool") return "";
+  return family + (family == "inet" ? "_inclusion_ops" : "_minmax_ops");
+}
+
+bool IsDefaultOfSomeType(const std::string& method, const std::string& name) {
+  for (const sql::TypeInfo& info : sql::AllTypes()) {
+    if (DefaultClass(method, sql::Type{info.oid}) == name) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+sql::SqlStatus ResolveOperatorClass(const std::string& method, const sql::Type& type,
+                                    std::string* name) {
+  const std::string standard = DefaultClass(method, type);
+  if (name->empty() && standard.empty()) {
+    return sql::SqlStatus("42704", "data type " + sql::TypeName(type) +
+                                       " has no default operator class for access method " +
+                                       Quoted(method))
+        .WithHint(
+            "You must specify an operator class for the index or define a default operator class "
+            "for the data type.");
+  }
+  if (*name == standard) name->clear();
+  if (name->empty()) return {};
+  bool exists = IsDefaultOfSomeType(method, *name);
+  for (const OperatorClass& known : kOperatorClasses) {
+    if (known.method != method || known.name != *name) continue;
+    if (known.family == FamilyOf(type)) return {};
+    exists = true;
+  }
+  if (exists) {
+    return {"42804", "operator class " + Quoted(*name) + " does not accept data type " +
+                         sql::TypeName(type)};
+  }
+  return {"42704", "operator class " + Quoted(*name) + " does not exist for access method " +
+                       Quoted(method)};
+}
+
+}  // namespace borealis::ddl

@@ -1,0 +1,288 @@
+#include "writer-node/ddl/rows.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+#include "common/sql/io.h"
+#include "writer-node/binder/bind_rules.h"
+#include "writer-node/catalog/index_entries.h"
+#include "writer-node/catalog/reference_key.h"
+#include "writer-node/ddl/expressions.h"
+
+namespace borealis::ddl {
+namespace {
+
+constexpr size_t kProbesAtOnce = 512;
+
+size_t PositionOf(const TableDescriptor& table, ColumnId column) {
+  return static_cast<size_t>(table.ColumnPosition(column));
+}
+
+// Returns "Key (a, b)=(1, 2)". Requires values that are not null.
+std::string DescribeKey(const TableDescriptor& table, const std::vector<ColumnId>& columns,
+                        const sql::Row& row) {
+  std::string names;
+  std::string values;
+  for (const ColumnId id : columns) {
+    const ColumnDescriptor& column = *table.FindColumn(id);
+    const char* separator = names.empty() ? "" : ", ";
+    names += separator + column.name;
+    values += separator + sql::ToText(column.type(), row[PositionOf(table, id)]);
+  }
+  return "Key (" + names + ")=(" + values + ")";
+}
+
+SqlStatus ContainsNulls(const TableDescriptor& table, const ColumnDescriptor& column) {
+  SqlStatus error("23502", "column " + Quoted(column.name) + " of relation " + Quoted(table.name) +
+                               " contains null values");
+  error.mutable_error().column_name = column.name;
+  return AboutTable(std::move(error), table, "");
+}
+
+// Returns the range of the table's rows, after recording it as read.
+SqlResult<txn::ScanSpec> ReadAllRows(Context& c, const TableDescriptor& table) {
+  txn::ScanSpec spec;
+  spec.start = wire::MakeKeyPrefix(wire::Keyspace::kUser, table.id, table.primary.id);
+  spec.end = wire::PrefixEnd(spec.start);
+  SQL_RETURN_IF_ERROR(c.Translate(c.txn()->AddReadRange(spec.start, spec.end)));
+  return spec;
+}
+
+// Looks up the parents of rows, a batch at a time.
+class ForeignKeyValidator {
+ public:
+  ForeignKeyValidator(Context& c, const TableDescriptor& table, const ConstraintDescriptor& key,
+                      const TableDescriptor& parent)
+      : c_(c),
+        table_(table),
+        key_(key),
+        parent_(parent),
+        codec_(parent, *parent.FindIndex(key.index)),
+        parent_row_(parent.columns.size()) {}
+
+  SqlStatus Run() {
+    // A parent row that goes away before this transaction commits shows in this range.
+    SQL_RETURN_IF_ERROR(
+        c_.Translate(c_.txn()->AddReadRange(codec_.prefix(), wire::PrefixEnd(codec_.prefix()))));
+    SQL_RETURN_IF_ERROR(ForEachRow(c_, table_, [this](const sql::Row& row) { return Add(row); }));
+    return Flush();
+  }
+
+ private:
+  SqlStatus Violation(std::string detail) const {
+    return AboutTable(
+        SqlStatus("23503", "insert or update on table " + Quoted(table_.name) +
+                               " violates foreign key constraint " + Quoted(key_.name))
+            .WithDetail(std::move(detail)),
+        table_, key_.name);
+  }
+
+  SqlStatus Missing(const sql::Row& row) const {
+    return Violation(DescribeKey(table_, key_.columns, row) + " is not present in table " +
+                     Quoted(parent_.name) + ".");
+  }
+
+  SqlStatus Add(const sql::Row& row) {
+    const auto nulls = static_cast<size_t>(std::ranges::count_if(
+        key_.columns, [&](ColumnId id) { return row[PositionOf(table_, id)].is_null(); }));
+    if (key_.match_full && nulls > 0 && nulls < key_.columns.size()) {
+      return Violation("MATCH FULL does not allow mixing of null and nonnull key values.");
+    }
+    if (nulls > 0) return {};
+    for (size_t i = 0; i < key_.columns.size(); ++i) {
+      const size_t from = PositionOf(table_, key_.columns[i]);
+      const size_t to = PositionOf(parent_, key_.ref_columns[i]);
+      std::optional<sql::Datum> value =
+          catalog::AsKeyOf(table_.columns[from].type(), row[from], parent_.columns[to].type());
+      if (!value) return Missing(row);
+      parent_row_[to] = std::move(*value);
+    }
+    probes_.push_back(codec_.Key(parent_row_.data()));
+    rows_.push_back(row);
+    return probes_.size() < kProbesAtOnce ? SqlStatus() : Flush();
+  }
+
+  SqlStatus Flush() {
+    if (probes_.empty()) return {};
+    SQL_ASSIGN_OR_RETURN(const std::vector<bool> found, c_.Translate(c_.txn()->Exist(probes_)));
+    for (size_t i = 0; i < found.size(); ++i) {
+      if (!found[i]) return Missing(rows_[i]);
+    }
+    probes_.clear();
+    rows_.clear();
+    return {};
+  }
+
+  Context& c_;
+  const TableDescriptor& table_;
+  const ConstraintDescriptor& key_;
+  const TableDescriptor& parent_;
+  const catalog::IndexCodec codec_;
+  sql::Row parent_row_;
+  std::vector<Bytes> probes_;
+  std::vector<sql::Row> rows_;  // parallel to probes_
+};
+
+// Points the constraints of `table` that use indexes of the table `owner` at their new ids.
+bool FollowIndexes(const std::map<IndexId, IndexId>& moved, TableId owner, TableDescriptor* table) {
+  bool changed = false;
+  for (ConstraintDescriptor& constraint : table->constraints) {
+    const bool foreign = constraint.type == ConstraintType::kForeignKey;
+    const auto found = moved.find(constraint.index);
+    if ((foreign ? constraint.ref_table : table->id) != owner || found == moved.end()) continue;
+    constraint.index = found->second;
+    changed = true;
+  }
+  return changed;
+}
+
+}  // namespace
+
+SqlStatus AboutTable(SqlStatus error, const TableDescriptor& table, const std::string& constraint) {
+  error.mutable_error().schema_name = table.schema;
+  error.mutable_error().table_name = table.name;
+  error.mutable_error().constraint_name = constraint;
+  return error;
+}
+
+SqlStatus ForEachRow(Context& c, const TableDescriptor& table, const RowVisitor& visit) {
+  SQL_ASSIGN_OR_RETURN(txn::ScanSpec spec, ReadAllRows(c, table));
+  const std::vector<sql::RowColumn> columns = catalog::RowColumnsOf(table);
+  const sql::RowDecoder decoder(columns);
+  sql::Row row(table.columns.size());
+  for (bool more = true; more;) {
+    if (c.host().functions() != nullptr) SQL_RETURN_IF_ERROR(c.host().functions()->CheckCancel());
+    SQL_ASSIGN_OR_RETURN(const txn::ScanPage page, c.Translate(c.txn()->Scan(spec)));
+    for (const txn::KeyValue& stored : page.rows) {
+      SQL_RETURN_IF_BASE_ERROR(decoder.Decode(stored.value, row.data()));
+      SQL_RETURN_IF_ERROR(visit(row));
+    }
+    more = page.more;
+    spec.start = page.resume;
+  }
+  return {};
+}
+
+SqlResult<bool> HasRows(Context& c, const TableDescriptor& table) {
+  SQL_ASSIGN_OR_RETURN(txn::ScanSpec spec, ReadAllRows(c, table));
+  spec.rows_max = 1;
+  while (true) {
+    SQL_ASSIGN_OR_RETURN(const txn::ScanPage page, c.Translate(c.txn()->Scan(spec)));
+    if (!page.rows.empty() || !page.more) return !page.rows.empty();
+    spec.start = page.resume;
+  }
+}
+
+SqlStatus FillIndex(Context& c, const TableDescriptor& table, const IndexDescriptor& index) {
+  if (!HasEntries(index)) return {};
+  SQL_ASSIGN_OR_RETURN(const catalog::IndexExpressions expressions,
+                       binder::BindIndexExpressions(table, index, c.StoredOptions()));
+  SqlStatus built = catalog::BuildIndex(c.txn(), table, index, expressions, c.eval());
+  if (built.ok() || c.txn()->failure() != txn::FailureKind::kTooLarge) return built;
+  return c.Translate(ResourceExhausted(built.message()));
+}
+
+SqlStatus ValidateNotNull(Context& c, const TableDescriptor& table,
+                          const ColumnDescriptor& column) {
+  const size_t position = PositionOf(table, column.id);
+  return ForEachRow(c, table, [&](const sql::Row& row) {
+    return row[position].is_null() ? ContainsNulls(table, column) : SqlStatus();
+  });
+}
+
+SqlStatus ValidateCheck(Context& c, const TableDescriptor& table,
+                        const ConstraintDescriptor& check) {
+  SQL_ASSIGN_OR_RETURN(const sql::ExprPtr condition,
+                       BindStored(c, check.check_sql, {RowExprUse::kCheck, &table}));
+  return ForEachRow(c, table, [&](const sql::Row& row) -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(const sql::Datum holds, sql::Eval(*condition, *c.eval(), row));
+    if (holds.is_null() || holds.bool_value()) return {};
+    return AboutTable({"23514", "check constraint " + Quoted(check.name) + " of relation " +
+                                    Quoted(table.name) + " is violated by some row"},
+                      table, check.name);
+  });
+}
+
+SqlStatus ValidateForeignKey(Context& c, const TableDescriptor& table,
+                             const ConstraintDescriptor& key, const TableDescriptor& parent) {
+  return ForeignKeyValidator(c, table, key, parent).Run();
+}
+
+SqlStatus RenumberIndexes(Context& c, TableDescriptor* table, IndexId only) {
+  std::map<IndexId, IndexId> moved;
+  const auto renumber = [&](IndexDescriptor* index) {
+    if (only && index->id != only) return;
+    moved[index->id] = table->next_index;
+    index->id = table->next_index;
+    table->next_index = table->next_index.Next();
+  };
+  renumber(&table->primary);
+  for (IndexDescriptor& index : table->secondary) renumber(&index);
+  FollowIndexes(moved, table->id, table);
+  for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(table->id)) {
+    if (inbound.child->id == table->id) continue;
+    SQL_ASSIGN_OR_RETURN(TableDescriptor child, c.Edit(inbound.child->id));
+    if (FollowIndexes(moved, table->id, &child)) SQL_RETURN_IF_ERROR(c.Put(&child));
+  }
+  return {};
+}
+
+SqlStatus RowLoader::Add(sql::Row row) {
+  row.resize(table_.columns.size());
+  for (size_t i = 0; i < row.size(); ++i) {
+    const ColumnDescriptor& column = table_.columns[i];
+    if (!row[i].is_null() || !column.not_null) continue;
+    if (!column.hidden) return ContainsNulls(table_, column);
+    SQL_ASSIGN_OR_RETURN_BASE(const int64_t row_id, c_.host().catalog()->NewRowId());
+    row[i] = sql::Datum::Int(row_id);
+  }
+  const Bytes key = codec_.PrimaryKey(row.data());
+  SQL_RETURN_IF_ERROR(catalog::CheckKeyLength(table_.primary, key));
+  bool duplicate = false;
+  c_.txn()->VisitWrites(key, wire::KeyAfter(key),
+                        [&](ByteView, std::optional<ByteView>) { duplicate = true; });
+  if (duplicate) {
+    const std::vector<ColumnId>& columns = table_.ConstraintOf(table_.primary.id)->columns;
+    return AboutTable(
+        SqlStatus("23505", "could not create unique index " + Quoted(table_.primary.name))
+            .WithDetail(DescribeKey(table_, columns, row) + " is duplicated."),
+        table_, table_.primary.name);
+  }
+  // Nobody else can see the index, so the write needs neither a row lock nor a check.
+  return c_.Translate(
+      c_.txn()->Put(key, codec_.EncodeRow(row.data()), wire::AccessKind::kWriteUnchecked));
+}
+
+SqlStatus RowLoader::Finish() {
+  for (const IndexDescriptor& index : table_.secondary) {
+    SQL_RETURN_IF_ERROR(FillIndex(c_, table_, index));
+  }
+  return {};
+}
+
+SqlStatus RewriteTable(Context& c, const TableDescriptor& old, TableDescriptor* table,
+                       ColumnId changed, const sql::Expr* value) {
+  SQL_RETURN_IF_ERROR(RenumberIndexes(c, table));
+  std::vector<int> sources;
+  for (ColumnDescriptor& column : table->columns) {
+    sources.push_back(old.ColumnPosition(column.id));
+    column.added = 0;  // every row will have every column
+    column.missing.clear();
+  }
+  RowLoader loader(c, *table);
+  SQL_RETURN_IF_ERROR(ForEachRow(c, old, [&](const sql::Row& before) -> SqlStatus {
+    sql::Row row(sources.size());
+    for (size_t i = 0; i < row.size(); ++i) {
+      if (table->columns[i].id == changed) {
+        SQL_ASSIGN_OR_RETURN(row[i], sql::Eval(*value, *c.eval(), before));
+      } else if (sources[i] >= 0) {
+        row[i] = before[static_cast<size_t>(sources[i])];
+      }
+    }
+    return loader.Add(std::move(row));
+  }));
+  return loader.Finish();
+}
+
+}  // namespace borealis::ddl

@@ -1,0 +1,58 @@
+// Reads, checks and rewrites the rows of a table for DDL.
+//
+// Each scan records a READ of the whole primary index, so the transaction commits only if no row
+// changed since its snapshot. DML that commits later has a READ on the descriptor, and loses.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "writer-node/catalog/row_keys.h"
+#include "writer-node/ddl/context.h"
+
+namespace borealis::ddl {
+
+// Gets the values of a row by column position.
+using RowVisitor = std::function<SqlStatus(const sql::Row&)>;
+SqlStatus ForEachRow(Context& c, const TableDescriptor& table, const RowVisitor& visit);
+SqlResult<bool> HasRows(Context& c, const TableDescriptor& table);
+
+SqlStatus FillIndex(Context& c, const TableDescriptor& table, const IndexDescriptor& index);
+
+// Each fails if a row breaks the rule.
+SqlStatus ValidateNotNull(Context& c, const TableDescriptor& table, const ColumnDescriptor& column);
+SqlStatus ValidateCheck(Context& c, const TableDescriptor& table,
+                        const ConstraintDescriptor& check);
+SqlStatus ValidateForeignKey(Context& c, const TableDescriptor& table,
+                             const ConstraintDescriptor& key, const TableDescriptor& parent);
+
+// Gives one index, or all (none), new ids, under which they are empty. Stores the tables whose
+// foreign keys point at them; the caller stores `table`.
+SqlStatus RenumberIndexes(Context& c, TableDescriptor* table, IndexId only = IndexId());
+
+// Writes rows into a table whose indexes no other transaction can see yet. Borrows its arguments.
+class RowLoader {
+ public:
+  RowLoader(Context& c, const TableDescriptor& table) : c_(c), table_(table), codec_(table) {}
+
+  // Checks NOT NULL and the primary key. Supplies the hidden row id if `row` lacks it.
+  SqlStatus Add(sql::Row row);
+  // Builds the secondary indexes.
+  SqlStatus Finish();
+
+ private:
+  Context& c_;
+  const TableDescriptor& table_;
+  const catalog::TableCodec codec_;
+};
+
+// Copies the rows of `old` into new indexes of `table`, which the caller stores. Columns are
+// matched by id, except that `changed` gets the result of `value`, an expression over the old row.
+SqlStatus RewriteTable(Context& c, const TableDescriptor& old, TableDescriptor* table,
+                       ColumnId changed = ColumnId(), const sql::Expr* value = nullptr);
+
+// Adds the schema, table and, unless it is empty, constraint to an error.
+SqlStatus AboutTable(SqlStatus error, const TableDescriptor& table, const std::string& constraint);
+
+}  // namespace borealis::ddl

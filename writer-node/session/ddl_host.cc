@@ -1,0 +1,80 @@
+#include "writer-node/session/ddl_host.h"
+
+#include <tuple>
+#include <utility>
+
+#include "writer-node/executor/deferred.h"
+
+namespace borealis::session {
+
+binder::BindOptions DdlHost::BindOptionsFor(const catalog::SnapshotPtr& catalog,
+                                            std::string_view text) {
+  return context_.BindOptionsFor(catalog, text);
+}
+
+void DdlHost::Notice(std::string sqlstate, std::string message, std::string detail) {
+  context_.Notice(std::move(sqlstate), std::move(message), std::move(detail));
+}
+
+void DdlHost::Warn(std::string sqlstate, std::string message) {
+  context_.Warn(std::move(sqlstate), std::move(message));
+}
+
+sql::SqlStatus DdlHost::RequireOwnTransaction(std::string_view command) {
+  return context_.RequireOwnTransaction(command);
+}
+
+sql::SqlResult<std::vector<ddl::QueryColumn>> DdlHost::DescribeQuery(const parser::Statement& query,
+                                                                     std::string_view text) {
+  SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan, context_.PlanNested(query, text));
+  std::vector<ddl::QueryColumn> columns;
+  columns.reserve(plan->visible);
+  for (size_t i = 0; i < plan->visible; ++i) {
+    columns.push_back({plan->columns[i].name, plan->columns[i].type});
+  }
+  return columns;
+}
+
+sql::SqlStatus DdlHost::RunQuery(const parser::Statement& query, std::string_view text,
+                                 catalog::Oid role, const ddl::RowSink& sink) {
+  NestedOptions options;
+  options.sink = sink;
+  options.role = role;
+  return context_.RunNested(query, text, options).status();
+}
+
+sql::SqlResult<std::string> DdlHost::ClaimTemporarySchema() {
+  if (temporary_schema_.empty()) {
+    SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
+    SQL_ASSIGN_OR_RETURN_BASE(const catalog::Oid unique, catalog()->NewOid());
+    database_ = snapshot->database().oid;
+    temporary_schema_ = "pg_temp_" + std::to_string(unique);
+  }
+  return temporary_schema_;
+}
+
+sql::SqlStatus DdlHost::BeforeCommit() {
+  // A transaction that has written nothing has neither filled nor created such a table.
+  if (!has_on_commit_actions_ || !txn()->has_writes()) return {};
+  if (executor::HasDeferredChecks(txn())) {
+    SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
+    SQL_RETURN_IF_ERROR(
+        executor::CheckDeferredConstraints(context_.MakeExecContext(snapshot, nullptr, false)));
+  }
+  txn()->BeginStatement();
+  return ddl::RunOnCommitActions(*this);
+}
+
+sql::SqlStatus DdlHost::OnDiscardTemporary() {
+  if (temporary_schema_.empty()) return {};
+  SQL_RETURN_IF_ERROR(context_.BeginCatalogChange().status());
+  return ddl::DiscardTemporary(*this);
+}
+
+void DdlHost::OnSessionEnd() {
+  if (temporary_schema_.empty()) return;
+  // There is nobody to report a failure to. The writer's next process drops what is left.
+  std::ignore = catalog()->DropTemporarySchema(database_, temporary_schema_);
+}
+
+}  // namespace borealis::session
