@@ -75,6 +75,10 @@ class CatalogLookup {
   virtual std::optional<bool> HasPrivilege(uint32_t role, ObjectClass kind, uint32_t oid,
                                            int column, char privilege, bool grant_option) = 0;
 
+  // Returns the attnums of the columns that can be assigned. The result is empty, rather than an
+  // empty list, if not even DELETE works on the relation.
+  virtual std::optional<std::vector<int>> WritableColumns(uint32_t relation) = 0;
+
   // Returns the estimated size of a database's tables.
   virtual std::optional<int64_t> DatabaseBytes(uint32_t oid) = 0;
 

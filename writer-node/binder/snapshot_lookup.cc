@@ -9,7 +9,9 @@
 #include "common/sql/system/display_names.h"
 #include "common/sql/type_functions.h"
 #include "writer-node/binder/definitions.h"
+#include "writer-node/binder/guard.h"
 #include "writer-node/binder/print_view.h"
+#include "writer-node/binder/view_target.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/catalog/virtual_tables.h"
@@ -177,6 +179,25 @@ OptionalText OwnedSequenceName(const catalog::CatalogSnapshot& catalog,
   return std::nullopt;
 }
 
+// Asks the rules that INSERT and UPDATE follow, so that the answer cannot differ from theirs.
+std::optional<std::vector<int>> WritableViewColumns(const catalog::TablePtr& view,
+                                                    const BindOptions& options) {
+  const auto columns = Guard<std::vector<int>>(options, [&] {
+    Binder binder(options);
+    BoundModify modify;
+    const ViewTarget target(binder, view, &modify);
+    std::vector<int> writable;
+    for (size_t i = 0; i < view->columns.size(); ++i) {
+      if (Guard<size_t>(options, [&] { return target.TablePosition(i, false); }).ok()) {
+        writable.push_back(view->AttNum(view->columns[i].id));
+      }
+    }
+    return writable;
+  });
+  if (!columns.ok()) return std::nullopt;
+  return *columns;
+}
+
 sql::SqlResult<OptionalText> Present(sql::SqlResult<std::string> text) {
   if (!text.ok()) return text.status();
   return OptionalText(std::move(*text));
@@ -282,6 +303,20 @@ sql::SqlResult<std::vector<sql::ObjectAddress>> SnapshotLookup::References(std::
   const catalog::SnapshotPtr catalog = snapshot_();
   return Definitions(session_, catalog, false)
       .References(tree, catalog->FindTableByOid(relation).get());
+}
+
+std::optional<std::vector<int>> SnapshotLookup::WritableColumns(uint32_t relation) {
+  BindOptions options;
+  options.catalog = snapshot_();
+  const catalog::TablePtr table = options.catalog->FindTableByOid(relation);
+  if (table == nullptr || table->is_virtual) return std::nullopt;
+  if (table->is_view()) return WritableViewColumns(table, options);
+  if (table->kind != catalog::RelationKind::kTable) return std::nullopt;
+  std::vector<int> columns;
+  for (const catalog::ColumnDescriptor& column : catalog::VisibleColumns(*table)) {
+    columns.push_back(table->AttNum(column.id));
+  }
+  return columns;
 }
 
 std::optional<int64_t> SnapshotLookup::DatabaseBytes(uint32_t oid) {

@@ -31,6 +31,7 @@ class SnapshotLookup final : public sql::CatalogLookup {
                                                         bool pretty) override;
   sql::SqlResult<std::vector<sql::ObjectAddress>> References(std::string_view tree,
                                                              uint32_t relation) override;
+  std::optional<std::vector<int>> WritableColumns(uint32_t relation) override;
   std::optional<int64_t> DatabaseBytes(uint32_t oid) override;
   std::optional<bool> HasPrivilege(uint32_t role, sql::ObjectClass kind, uint32_t oid, int column,
                                    char privilege, bool grant_option) override;

@@ -1,4 +1,7 @@
 // The views of information_schema that describe schemas, relations, columns and types.
+#include <algorithm>
+#include <utility>
+
 #include "common/sql/collation.h"
 #include "common/sql/functions.h"
 #include "common/sql/system/type_facts.h"
@@ -40,6 +43,11 @@ const TypeDescriptor* DomainOf(const CatalogSnapshot& catalog, Oid type) {
   return domain ? found.get() : nullptr;
 }
 
+std::vector<int> WritableColumns(const RowMaker& rows, const TableDescriptor& table) {
+  if (rows.lookup() == nullptr) return {};
+  return rows.lookup()->WritableColumns(table.oid).value_or(std::vector<int>());
+}
+
 void Schemata(RowMaker& rows) {
   for (const auto& [oid, schema] : rows.catalog().schemas()) {
     if (!rows.ActsAs(schema.owner) && !rows.Holds(sql::ObjectClass::kSchema, oid, "UC")) continue;
@@ -55,7 +63,8 @@ void Tables(RowMaker& rows) {
     const bool temporary = table.persistence == Persistence::kTemporary;
     rows.Add().Named("table", table.schema, table.name);
     rows.Str("table_type", temporary ? "LOCAL TEMPORARY" : (view ? "VIEW" : "BASE TABLE"));
-    rows.YesNo("is_insertable_into", !view).YesNo("is_typed", false);
+    rows.YesNo("is_insertable_into", !view || !WritableColumns(rows, table).empty());
+    rows.YesNo("is_typed", false);
   });
 }
 
@@ -86,7 +95,6 @@ void AddColumnRow(RowMaker& rows, const TableDescriptor& table, const ColumnDesc
   if (domain != nullptr) rows.Named("domain", domain->schema, domain->name);
   SetIdentity(rows, column);
   rows.Str("is_generated", generated ? "ALWAYS" : "NEVER").YesNo("is_self_referencing", false);
-  rows.YesNo("is_updatable", RelationKindOf(table) == 'r');
 }
 
 // Visits the columns of tables and views that the user may know of.
@@ -103,8 +111,12 @@ void ForEachStandardColumn(
 }
 
 void Columns(RowMaker& rows) {
-  ForEachStandardColumn(rows, "table_name", [&rows](const auto& table, const auto& column) {
+  Oid last = 0;
+  std::vector<int> writable;
+  ForEachStandardColumn(rows, "table_name", [&](const auto& table, const auto& column) {
+    if (std::exchange(last, table.oid) != table.oid) writable = WritableColumns(rows, table);
     AddColumnRow(rows, table, column);
+    rows.YesNo("is_updatable", std::ranges::binary_search(writable, table.AttNum(column.id)));
   });
 }
 
@@ -164,8 +176,10 @@ void Views(RowMaker& rows) {
       if (option.name != "check_option") continue;
       rows.Str("check_option", option.value == "local" ? "LOCAL" : "CASCADED");
     }
-    for (const char* column : {"is_updatable", "is_insertable_into", "is_trigger_updatable",
-                               "is_trigger_deletable", "is_trigger_insertable_into"}) {
+    const bool writable = !WritableColumns(rows, view).empty();
+    rows.YesNo("is_updatable", writable).YesNo("is_insertable_into", writable);
+    for (const char* column :
+         {"is_trigger_updatable", "is_trigger_deletable", "is_trigger_insertable_into"}) {
       rows.YesNo(column, false);
     }
   });

@@ -1,4 +1,5 @@
 // The functions that report properties of indexes, relations and sequences.
+#include <algorithm>
 #include <sstream>
 
 #include "common/sql/collation.h"
@@ -37,11 +38,12 @@ SqlResult<std::string> KindOfRelation(CallInfo& call, uint32_t relation) {
 }
 
 SqlStatus IsUpdatable(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  constexpr int64_t kUpdateInsertDelete = 1 << 2 | 1 << 3 | 1 << 4;
-  SQL_ASSIGN_OR_RETURN(const std::string kind, KindOfRelation(call, OidOf(a[0])));
-  const bool table = kind.starts_with('r');
-  if (n == 3) return ReturnBool(table && a[1].int_value() > 0, out);
-  return ReturnInt(table ? kUpdateInsertDelete : 0, out);
+  constexpr int64_t kUpdate = 1 << 2, kInsert = 1 << 3, kDelete = 1 << 4;
+  SQL_CATALOG_OR_RETURN(catalog);
+  const std::optional<std::vector<int>> columns = catalog->WritableColumns(OidOf(a[0]));
+  if (n == 3) return ReturnBool(columns && std::ranges::count(*columns, a[1].int_value()) > 0, out);
+  if (!columns) return ReturnInt(0, out);
+  return ReturnInt(columns->empty() ? kDelete : kUpdate | kInsert | kDelete, out);
 }
 
 SqlStatus IsPublishable(CallInfo& call, const Datum* a, size_t n, Datum* out) {
