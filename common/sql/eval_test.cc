@@ -36,6 +36,10 @@ class TestCatalog : public CatalogLookup {
   SqlResult<std::optional<std::string>> Expression(std::string_view, uint32_t, bool) override {
     return std::optional<std::string>();
   }
+  SqlResult<std::vector<ObjectAddress>> References(std::string_view, uint32_t) override {
+    return std::vector<ObjectAddress>();
+  }
+  std::optional<int64_t> DatabaseBytes(uint32_t) override { return std::nullopt; }
   std::optional<bool> HasPrivilege(uint32_t, ObjectClass, uint32_t, int, char, bool) override {
     return std::nullopt;
   }
