@@ -3,7 +3,6 @@
 borealis_module(sql
   DEPS base
   PRIVATE_EXTERNAL openssl cctz icu
-  NO_UNITY functions_system.cc
   TEST_DEPS testing)
 borealis_fuzzer(sql_codec_fuzz SOURCES codec_fuzz.cc DEPS sql)
 borealis_fuzzer(sql_text_fuzz SOURCES text_fuzz.cc DEPS sql)

@@ -3,10 +3,8 @@
 
 #include "common/sql/missing.h"
 #include "writer-node/binder/bind_expr_internal.h"
-#include "writer-node/catalog/sql_types.h"
-#if __has_include("writer-node/binder/query_exprs.h")
 #include "writer-node/binder/query_exprs.h"
-#endif
+#include "writer-node/catalog/sql_types.h"
 
 namespace borealis::binder {
 namespace {
@@ -115,18 +113,11 @@ ExprPtr Binder::BindFunction(const parser::FunctionCall& call, Scope* scope, Cla
   }
   const std::string name = FunctionName(call);
   if (call.over != nullptr || call.within_group || call.grouping || sql::IsAggregate(name)) {
-#if !__has_include("writer-node/binder/query_exprs.h")
-    if (call.over != nullptr) Unsupported("a window function (OVER)", call.location);
-#endif
     return BindAggregate(call, name, scope, clause);
   }
   RejectAggregateSyntax(call, name);
-#if __has_include("writer-node/binder/query_exprs.h")
   if (IsWindowFunction(name)) return BindAggregate(call, name, scope, clause);
   if (sql::IsTableFunction(name)) return BindSetReturningCall(*this, call, name, scope, clause);
-#else
-  if (sql::IsTableFunction(name)) Unsupported("a set-returning function here", call.location);
-#endif
   CheckArgumentNames(call);
   std::vector<ExprPtr> args = BindExprs(call.args, scope, clause);
   if (args.size() == 1 && call.arg_names.empty()) {

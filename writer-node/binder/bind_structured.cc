@@ -190,18 +190,12 @@ std::vector<ExprPtr> BindRowFields(Binder& binder, const parser::Expr& row, Scop
 }
 
 ExprPtr BindWholeRow(Binder& binder, const ScopeRelation& relation, int location) {
+  if (relation.scalar) return binder.ReadColumn(relation.columns[0], location);
   std::vector<ExprPtr> fields;
   std::vector<std::string> names;
-  ExprPtr witness;  // a column that is null only where an outer join made up the row
   for (const ScopeColumn& column : relation.columns) {
     fields.push_back(binder.ReadColumn(column, location));
     names.push_back(column.name);
-    const auto* stored =
-        relation.table != nullptr ? relation.table->FindColumn(column.name) : nullptr;
-    if (witness == nullptr && stored != nullptr && stored->not_null &&
-        !relation.table->is_virtual && relation.table->AttNum(stored->id) == column.attnum) {
-      witness = sql::Clone(*fields.back());
-    }
   }
   ExprPtr row = sql::BuildRow(std::move(fields), names);
   row->location = location;
@@ -214,7 +208,9 @@ ExprPtr BindWholeRow(Binder& binder, const ScopeRelation& relation, int location
       row->type = std::move(type);
     }
   }
-  if (witness == nullptr) return row;
+  if (relation.present < 0) return row;
+  // Where an outer join made up the row, it is null rather than a row of nulls.
+  ExprPtr witness = sql::MakeColumn(static_cast<uint32_t>(relation.present), {sql::oid::kBool, -1});
   ExprPtr present =
       sql::MakeUnary(sql::ExprKind::kIsNull, std::move(witness), {sql::oid::kBool, -1});
   present->negated = true;
