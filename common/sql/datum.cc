@@ -95,7 +95,8 @@ Datum Datum::Array(TypeOid element, std::vector<Datum> elements,
                    std::vector<ArrayDimension> dimensions) {
   // An empty array has no dimensions, except the [0:-1] of an empty int2vector or oidvector.
   const bool is_list = dimensions.size() == 1;
-  const bool plain = elements.empty() ? !is_list || dimensions[0].lower != 0 : is_list && dimensions[0].lower == 1;
+  const bool plain =
+      elements.empty() ? !is_list || dimensions[0].lower != 0 : is_list && dimensions[0].lower == 1;
   Datum d = Array(element, std::move(elements));
   if (!plain) d.u_.array->value.shape = std::move(dimensions);
   return d;

@@ -173,9 +173,5 @@ bool IsTableFunction(std::string_view name);
 std::vector<TableFunctionColumn> TableFunctionColumns(const ResolvedFunction& resolved);
 // Starts a call. unnest takes several arrays too: each gives its columns.
 SqlResult<TableFunctionRowsPtr> OpenTableFunction(TableCall call);
-// The same two for built-in types and without a session.
-std::vector<TableFunctionColumn> TableFunctionColumns(const Function& function, TypeOid result);
-SqlResult<TableFunctionRowsPtr> OpenTableFunction(const Function& function, std::vector<Datum> args,
-                                                  std::span<const TypeOid> arg_types);
 
 }  // namespace borealis::sql

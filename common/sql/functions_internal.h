@@ -39,16 +39,6 @@ inline SqlStatus AppendText(std::string_view more, std::string* text) {
   return {};
 }
 
-// to_char. Of a finite timestamp; patterns for its time zone need a `zoned` one.
-SqlResult<std::string> FormatTimestamp(int64_t timestamp, bool zoned, std::string_view format);
-SqlResult<std::string> FormatNumber(const Numeric& value, std::string_view format);
-// Of a binary number that is precise to so many decimal digits; more are not written.
-SqlResult<std::string> FormatNumber(double value, int digits, std::string_view format);
-// Takes what stands for itself from the front of a format: "quoted text", \" or one character.
-std::string TakeFormatText(std::string_view* format);
-// "st", "nd", "rd" or "th".
-std::string_view OrdinalSuffix(int64_t number);
-
 inline SqlStatus NoSession(const CallInfo& call) {
   return FeatureNotSupported("function " + std::string(call.function.name) + " here");
 }

@@ -10,7 +10,7 @@ import sys
 
 BUILDERS = ("TypeBuilder", "RegistryBuilder")
 # Entry points whose names do not start with "Register".
-ADD_FAMILIES = "AddLocks|AddTimes"
+ADD_FAMILIES = "AddLocks"
 ENTRY_POINT = re.compile(
     rf"^void (Register(?!All\b)\w+|{ADD_FAMILIES})\((\w+)\* \w+\) \{{", re.MULTILINE
 )

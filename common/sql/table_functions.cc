@@ -165,22 +165,4 @@ SqlResult<TableFunctionRowsPtr> OpenTableFunction(TableCall call) {
   return call.function.open(call);
 }
 
-std::vector<TableFunctionColumn> TableFunctionColumns(const Function& f, TypeOid result) {
-  if (f.columns.empty()) return {{std::string(f.name), {result, -1}}};
-  std::vector<TableFunctionColumn> columns;
-  for (const OutParameter& column : f.columns) {
-    columns.push_back(
-        {std::string(column.name), {column.type == kAnyElement ? kInt2 : column.type, -1}});
-  }
-  return columns;
-}
-
-SqlResult<TableFunctionRowsPtr> OpenTableFunction(const Function& f, std::vector<Datum> args,
-                                                  std::span<const TypeOid> arg_types) {
-  EvalContext context;
-  std::vector<Type> types;
-  for (TypeOid type : arg_types) types.push_back({type, -1});
-  return OpenTableFunction({context, f, std::move(args), types, {}});
-}
-
 }  // namespace borealis::sql

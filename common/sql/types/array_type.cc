@@ -175,7 +175,8 @@ void AppendArrayItem(std::string_view item, std::string* out) {
 void WriteArray(const Type& type, const Datum& value, std::string* out, const IoContext& io) {
   const ArrayValue& array = value.array_value();
   const Type element = ElementTypeOf(type, array);
-  if (!array.elements.empty() && std::any_of(array.shape.begin(), array.shape.end(), [](auto d) { return d.lower != 1; })) {
+  if (!array.elements.empty() &&
+      std::any_of(array.shape.begin(), array.shape.end(), [](auto d) { return d.lower != 1; })) {
     for (const ArrayDimension& dimension : array.shape) {
       *out += "[" + std::to_string(dimension.lower) + ":" + std::to_string(dimension.upper()) + "]";
     }
