@@ -28,6 +28,7 @@ class RowLocker {
   // Locks the item of that name, or all items if it is null.
   void Lock(Query* query, const parser::RelationName* name) {
     CheckQuery(*query);
+    query->locking = true;
     bool found = false;
     for (const FromPtr& from : query->from) found |= Visit(query, from.get(), name, false);
     if (name == nullptr || found) return;
@@ -110,6 +111,7 @@ void BindLocking(Binder& binder, const parser::SelectStmt& select, Query* query)
     const std::string text = StrengthText(clause.strength);
     if (!select.values.empty()) Fail("0A000", text + " cannot be applied to VALUES");
     ++binder.locking_clauses_;
+    query->locking_by_itself = true;
     RowLocker locker(binder, clause);
     if (clause.tables.empty()) locker.Lock(query, nullptr);
     for (const parser::RelationName& name : clause.tables) {

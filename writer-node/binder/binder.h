@@ -44,9 +44,7 @@ std::optional<uint32_t> FindNamedObject(const catalog::CatalogSnapshot& catalog,
                                         const std::vector<std::string>& search_path,
                                         sql::TypeOid type, std::string_view text);
 
-// CREATE TABLE and its like: checked against the catalog as far as names and types go.
-// 0A000 for what is not supported; XX000 when `statement` is no DDL.
-sql::SqlResult<BoundDdl> BindDdl(const parser::Statement& statement, const BindOptions& options);
+// Returns true for CREATE TABLE and its like.
 bool IsDdl(const parser::Statement& statement);
 
 // An expression without columns or parameters, e.g. an argument of EXECUTE; cast to `target` by

@@ -174,7 +174,7 @@ class Binder {
   void BindStatement(const parser::Statement& statement);
   std::unique_ptr<Statement> Finish();
 
-  // bind_types.cc
+  // bind_type_names.cc, bind_names.cc
   sql::Type ResolveType(const parser::TypeName& type);
   // Null when there is none. Schema "" searches the path.
   catalog::TablePtr FindTable(const parser::RelationName& name);
@@ -244,9 +244,6 @@ class Binder {
   void CoerceOutputs(Query* query, const std::vector<sql::Type>& types);
 
   // bind_dml.cc
-  void BindInsert(const parser::InsertStmt& insert);
-  void BindUpdate(const parser::UpdateStmt& update);
-  void BindDelete(const parser::DeleteStmt& remove);
   std::vector<BoundColumn> NewRow(const catalog::TableDescriptor& table, const std::string& alias);
   void AddRowRelation(const catalog::TablePtr& table, const std::string& alias,
                       const std::vector<BoundColumn>& columns, Scope* scope, bool unqualified);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/testing/datadriven.h"
+#include "writer-node/binder/bind_copy.h"
 #include "writer-node/binder/test_catalog.h"
 
 namespace borealis::binder {
@@ -53,6 +54,16 @@ std::string BindCase(const std::string& text, const TestCatalog& catalog) {
     options.catalog = catalog.snapshot();
     options.text = text;
     if (!out.empty()) out += "\n";
+    if (one.statement->kind == parser::StatementKind::kCopy) {
+      auto copy = BindCopyStmt(static_cast<const parser::CopyStmt&>(*one.statement), options);
+      out += copy.ok() ? DescribeStatement(*copy->statement) : Error(copy.status());
+      continue;
+    }
+    if (IsDdl(*one.statement)) {
+      const auto tag = catalog.Try(std::string(one.text));
+      out += tag.ok() ? *tag : Error(tag.status());
+      continue;
+    }
     auto bound = Bind(*one.statement, options);
     out += bound.ok() ? DescribeStatement(**bound) : Error(bound.status());
   }

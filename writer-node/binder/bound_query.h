@@ -162,6 +162,8 @@ struct Query {
   std::vector<Window> windows;
   std::vector<SetColumn> set_columns;
   std::vector<LockSpec> locks;
+  bool locking = false;            // a FOR UPDATE or the like applies to it
+  bool locking_by_itself = false;  // and that is its own clause, not an outer query's
 
   // VALUES, when not empty: outputs[i].expr is null then.
   std::vector<std::vector<ExprPtr>> values;

@@ -91,15 +91,10 @@ class Converter {
   SelectPtr SelectOf(const void* node);
   std::vector<CommonTable> ConvertWith(const ::WithClause* node);
   std::vector<Target> ConvertTargets(const ::List* list);
-  std::vector<Target> ConvertSetClause(const ::List* list);
   FromPtr ConvertFrom(const ::Node* node);
   std::vector<FromPtr> ConvertFromList(const ::List* list);
   FromPtr ConvertJoin(const ::JoinExpr* node);
   FromPtr ConvertRangeFunction(const ::RangeFunction* node);
-  StatementPtr ConvertInsert(const ::InsertStmt* node);
-  OnConflict ConvertOnConflict(const ::OnConflictClause* node);
-  StatementPtr ConvertUpdate(const ::UpdateStmt* node);
-  StatementPtr ConvertDelete(const ::DeleteStmt* node);
 
   // convert_ddl.cc
   StatementPtr ConvertCreateTable(const ::CreateStmt* node);
@@ -124,12 +119,8 @@ class Converter {
   StatementPtr ConvertPrepare(const ::PrepareStmt* node);
   StatementPtr ConvertCursor(const ::DeclareCursorStmt* node);
   StatementPtr ConvertFetch(const ::FetchStmt* node);
-  StatementPtr ConvertCopy(const ::CopyStmt* node);
   StatementPtr ConvertVacuum(const ::VacuumStmt* node);
   StatementPtr ConvertExplain(const ::ExplainStmt* node);
-  StatementPtr ConvertCreateRole(const ::CreateRoleStmt* node);
-  StatementPtr ConvertAlterRole(const ::AlterRoleStmt* node);
-  StatementPtr ConvertDropRole(const ::DropRoleStmt* node);
 
   // The INTO clause of a SELECT INTO, which Convert passes to ConvertDdl as a T_SelectStmt.
   // ConvertSelect skips this clause and refuses any other.

@@ -114,7 +114,8 @@ class GraphBuilder {
 
   bool IsJoinable(const binder::Query& query, bool exists) const {
     const bool limited = query.limit != nullptr && !(exists && HasPositiveConstantLimit(query));
-    if (!IsSelectFromWhere(query) || limited || query.offset != nullptr) return false;
+    if (!IsSelectFromWhere(query) || query.locking || limited || query.offset != nullptr)
+      return false;
     if (query.where != nullptr && binder::CallsVolatile(statement_, *query.where)) return false;
     return exists || (query.distinct_on.empty() &&
                       std::ranges::none_of(query.outputs, [&](const binder::OutputColumn& output) {

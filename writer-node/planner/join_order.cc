@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/planner/index_paths.h"
 #include "writer-node/planner/join_graph.h"
 #include "writer-node/planner/selectivity.h"
 
@@ -303,9 +304,13 @@ Estimate EstimateTable(Planner& planner, const binder::From& from,
   conditions.reserve(conjuncts.size());
   for (const Conjunct* conjunct : conjuncts) conditions.push_back(conjunct->expr);
   Estimate out{all * Selectivity(planner, from, conditions), all};
-  for (const catalog::IndexDescriptor* index : IndexesOf(*from.table)) {
-    if (const auto path = planner.PathOf(from, *index, all, conjuncts, /*lists=*/false)) {
-      out = {std::min(out.rows, path->rows), std::min(out.cost, path->cost)};
+  std::erase_if(conditions, [](const sql::Expr* e) { return sql::IsVolatile(*e); });
+  if (!from.table->is_virtual && !conditions.empty()) {
+    IndexPathFinder finder(planner, from);
+    for (const IndexPath& path : finder.FindAll(conditions)) {
+      Estimate sum{0, 0};
+      for (const IndexMatch& match : path) sum = {sum.rows + match.rows, sum.cost + match.cost};
+      out = {std::min(out.rows, sum.rows), std::min(out.cost, sum.cost)};
     }
   }
   if (HasVirtualKey(planner, from, conjuncts)) out.cost = out.rows = std::min(out.rows, 2.0);

@@ -60,21 +60,12 @@ struct Conjunct {
   bool movable = true;  // not volatile
 };
 
-// One access path of a table.
+// How a lookup join can use an index.
 struct AccessPath {
-  const catalog::IndexDescriptor* index = nullptr;  // null: full scan
-  bool point = false;
-  bool backward = false;
+  const catalog::IndexDescriptor* index = nullptr;
+  bool point = false;                  // whole keys of a unique index
   std::vector<const Conjunct*> equal;  // for each leading column
   std::vector<ExprPtr> equal_values;
-  const Conjunct* in_list = nullptr;  // for the column at in_position
-  int in_position = -1;
-  const Conjunct* lower = nullptr;
-  const Conjunct* upper = nullptr;
-  ExprPtr lower_value;
-  ExprPtr upper_value;
-  bool lower_inclusive = true;
-  bool upper_inclusive = true;
   double rows = 0;
   double cost = 0;
 };
@@ -96,22 +87,12 @@ class Planner {
   std::vector<ParamBinding> Bindings(const Context& inner, const std::vector<int>& outer_ids);
   uint32_t PlanSubquery(uint32_t subquery, const std::vector<int>& ids);
 
-  // access.cc. `lists`: one column may be bound by a list of values instead of one.
+  // access.cc
   Rel PlanTable(const binder::From& from, std::vector<Conjunct*> conjuncts,
                 const SortRequest* sort);
-  AccessPath FullScan(const catalog::TableDescriptor& table, double rows);
   std::optional<AccessPath> PathOf(const binder::From& from, const catalog::IndexDescriptor& index,
                                    double rows, const std::vector<Conjunct*>& conjuncts,
                                    bool lists = true);
-  void AddRange(const binder::From& from, const catalog::IndexDescriptor& index,
-                const std::vector<Conjunct*>& conjuncts, AccessPath* path);
-  ExprPtr KeyValue(const binder::From& from, int position, const Conjunct& conjunct,
-                   std::string_view wanted, bool* flipped);
-  bool IsKeyList(const binder::From& from, int position, const Conjunct& conjunct);
-  std::vector<OrderedColumn> OrderOf(const binder::From& from,
-                                     const catalog::IndexDescriptor& index, bool backward);
-  Rel MakeTableRel(const binder::From& from, AccessPath path,
-                   const std::vector<Conjunct*>& conjuncts);
   void FillAccess(const binder::From& from, TableAccess* access, PlanNode* node);
   void NoteAccess(const catalog::TablePtr& table);
   double RowCount(const catalog::TableDescriptor& table);

@@ -51,8 +51,8 @@ class InnerContext {
 // Merges simple sub-selects in FROM into the query, and moves conditions into the others. Returns
 // whether anything changed. Requires that no part of the query has been planned.
 bool Simplify(binder::Statement* statement, binder::Query* query);
-// Returns whether the query only selects from FROM under WHERE, apart from DISTINCT, ORDER BY and
-// LIMIT.
+// Returns whether the query only selects from FROM under WHERE, apart from DISTINCT, ORDER BY,
+// row locks and LIMIT.
 bool IsSelectFromWhere(const binder::Query& query);
 
 // ---- grouping.cc

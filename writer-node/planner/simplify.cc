@@ -119,6 +119,8 @@ class Simplifier {
 
   bool CanMerge(const binder::From& from, bool nullable) {
     const binder::Query& sub = *from.query;
+    // Locks that this query asked for belong above its sort, so that LIMIT spares the other rows.
+    if (sub.locking && (sub.locking_by_itself || !query_->locking || nullable)) return false;
     if (sub.barrier || !IsSelectFromWhere(sub) || sub.distinct || !sub.order_by.empty() ||
         sub.limit != nullptr || sub.offset != nullptr ||
         (sub.where != nullptr && sql::IsVolatile(*sub.where))) {
@@ -172,6 +174,7 @@ class Simplifier {
     ExprPtr inner = Conjunction(std::move(sub.where), std::move(old->filter));
     conditions = Conjunction(std::move(inner), std::move(conditions));
     query_->with.insert(query_->with.end(), sub.with.begin(), sub.with.end());
+    query_->locks.insert(query_->locks.end(), sub.locks.begin(), sub.locks.end());
     Replacements values;
     for (size_t i = 0; i < old->columns.size(); ++i) {
       values[old->columns[i].id] = sub.outputs[i].expr.get();
@@ -260,7 +263,7 @@ class Simplifier {
 
 bool IsSelectFromWhere(const binder::Query& query) {
   return !query.from.empty() && !query.aggregated && query.windows.empty() &&
-         query.set_columns.empty() && query.locks.empty();
+         query.set_columns.empty();
 }
 
 bool Simplify(binder::Statement* statement, binder::Query* query) {
