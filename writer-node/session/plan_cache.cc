@@ -8,9 +8,6 @@
 namespace borealis::session {
 namespace {
 
-// Longer texts are planned but not kept: a bulk INSERT would push everything else out.
-constexpr size_t kTextBytesMax = 16 * 1024;
-
 std::string CacheKey(std::string_view text, const std::vector<uint32_t>& types,
                      const PlanScope& scope) {
   std::string key;
@@ -167,30 +164,38 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
   return plan;
 }
 
-sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vector<uint32_t>& types,
-                                          const PlanScope& scope) {
-  std::string key = CacheKey(text, types, scope);
-  if (auto it = entries_.find(key); it != entries_.end()) {
-    ++hits_;
-    recent_.splice(recent_.begin(), recent_, it->second);
-    return it->second->second;
+QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& types, const PlanScope& scope) {
+  const auto found = text.size() > kTextBytesMax ? entries_.end() : entries_.find(CacheKey(text, types, scope));
+  if (found == entries_.end()) {
+    ++misses_;
+    return nullptr;
   }
-  ++misses_;
-  SQL_ASSIGN_OR_RETURN(auto statements, parser::Parse(text));
-  if (statements.size() > 1) {
-    return sql::SqlStatus("42601", "cannot insert multiple commands into a prepared statement");
-  }
-  QueryPtr query =
-      MakeQuery(text, statements.empty() ? nullptr : std::move(statements[0].statement), types);
-  if (query->statement == nullptr || !IsPlanned(*query->statement) || text.size() > kTextBytesMax) {
-    return query;
-  }
-  recent_.emplace_front(key, query);
-  entries_[std::move(key)] = recent_.begin();
+  ++hits_;
+  recent_.splice(recent_.begin(), recent_, found->second);
+  return found->second->second;
+}
+
+void PlanCache::Add(const QueryPtr& query, const PlanScope& scope) {
+  const std::string_view text = query->text;
+  if (query->statement == nullptr || !IsPlanned(*query->statement) || text.size() > kTextBytesMax) return;
+  const auto [entry, added] = entries_.try_emplace(CacheKey(text, query->given_types, scope));
+  if (!added) return;
+  recent_.emplace_front(entry->first, query);
+  entry->second = recent_.begin();
   if (recent_.size() > entries_max_) {
     entries_.erase(recent_.back().first);
     recent_.pop_back();
   }
+}
+
+sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vector<uint32_t>& types, const PlanScope& scope) {
+  if (QueryPtr known = Find(text, types, scope)) return known;
+  SQL_ASSIGN_OR_RETURN(auto statements, parser::Parse(text));
+  if (statements.size() > 1) {
+    return sql::SqlStatus("42601", "cannot insert multiple commands into a prepared statement");
+  }
+  QueryPtr query = MakeQuery(text, statements.empty() ? nullptr : std::move(statements[0].statement), types);
+  Add(query, scope);
   return query;
 }
 

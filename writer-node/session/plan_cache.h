@@ -3,7 +3,7 @@
 // A Query is one statement of some text. Its plan is made at first use, and again whenever the
 // catalog has changed so that the plan no longer stands: a table it was made for is gone or defined
 // otherwise, a name means something else, or the search path differs. The cache finds Queries by
-// text, parameter types and search path, least recently used out first. Writer's loop only.
+// text, parameter types and PlanScope, least recently used out first. Writer's loop only.
 #pragma once
 
 #include <cstdint>
@@ -90,7 +90,14 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
 
 class PlanCache {
  public:
+  // Longer texts are planned but not kept: bulk INSERTs would take too much memory.
+  static constexpr size_t kTextBytesMax = size_t{16} << 10;
+
   explicit PlanCache(size_t entries_max) : entries_max_(entries_max) {}
+  // Returns null if the text is not known.
+  QueryPtr Find(std::string_view text, const std::vector<uint32_t>& types, const PlanScope& scope);
+  // Keeps a query whose text is that one statement, if it is planned and short enough.
+  void Add(const QueryPtr& query, const PlanScope& scope);
   // A Query of one statement (42601 for several), parsed now or before.
   sql::SqlResult<QueryPtr> Parse(std::string_view text, const std::vector<uint32_t>& types,
                                  const PlanScope& scope);

@@ -140,8 +140,13 @@ sql::SqlStatus Session::UseExactCatalog(PlanChoice* choice) {
 
 sql::SqlResult<planner::PlanRef> Session::PlanPortal(Portal* portal, bool auto_commit,
                                                      PlanChoice* choice) {
+  const Query* const asked = portal->query.get();
   auto planned = PlanWithTypes(&portal->query, portal->param_types, choice->snapshot,
                                ScopeFor(*choice->snapshot));
+  if (!portal->literal_text.empty() && (!planned.ok() || portal->query.get() != asked)) {
+    portal->literals_failed = true;
+    return sql::InternalError("the literals no longer fit the parameters");
+  }
   if (planned.ok() && portal->check_privileges) {
     if (SqlStatus allowed = CheckPrivileges(**planned, *choice->snapshot); !allowed.ok())
       planned = std::move(allowed);

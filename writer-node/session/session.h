@@ -67,6 +67,9 @@ struct Portal {
   bool pulling = false;  // an error now loses rows
   std::string tag;       // of a utility statement that has run
   bool check_privileges = true;
+  // The client's text, if `query` has parameters in the place of its literals. Borrowed.
+  std::string_view literal_text;
+  bool literals_failed = false;  // that query has no plan, or one with other parameter types
 };
 
 class Session final : private sql::SessionContext, private StatementContext {
@@ -175,6 +178,13 @@ class Session final : private sql::SessionContext, private StatementContext {
   SqlStatus DescribeSimpleStatement(Portal* portal, bool auto_commit);
   // Ends the failed statement's work, and sends its error.
   void FailStatement(const SqlStatus& status);
+
+  // ---- cached_simple_query.cc
+  // Sets the portal up with a shared plan and the text's literals, if that gives the same answer.
+  bool UseParameterizedPlan(std::string_view text, Portal* portal);
+  // Turns such a portal back into one for the client's own text.
+  SqlStatus UseLiteralText(Portal* portal);
+  SqlStatus RunParameterized(Portal* portal, bool auto_commit, Outcome* outcome);
 
   // ---- extended_query.cc
   void HandleExtended(const pgwire::Message& message);

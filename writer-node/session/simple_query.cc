@@ -21,6 +21,13 @@ void Session::SimpleQuery(std::string_view borrowed) {
   // COPY reads on, which ends the life of the message that the view points into.
   const SharedText text(*converted);
   NoteQuery(text);
+  several_statements_ = false;
+  Portal cached;
+  cached.query = manager_->plans().Find(text, {}, ScopeFor(*LatestCatalog()));
+  if (cached.query != nullptr || UseParameterizedPlan(text, &cached)) {
+    RunSimpleStatement(&cached, /*last=*/true);
+    return;
+  }
   auto statements = parser::Parse(text);
   if (!statements.ok()) return FailStatement(statements.status());
   if (statements->empty()) return connection_.out().EmptyQueryResponse();
@@ -28,6 +35,7 @@ void Session::SimpleQuery(std::string_view borrowed) {
   for (size_t i = 0; i < statements->size() && !closed_; ++i) {
     Portal portal;
     portal.query = MakeQuery(text, std::move((*statements)[i].statement));
+    if (!several_statements_) manager_->plans().Add(portal.query, ScopeFor(*LatestCatalog()));
     if (!RunSimpleStatement(&portal, i + 1 == statements->size())) return;
   }
 }
@@ -63,8 +71,12 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
     portal->run.reset();
     portal->kept.clear();
     portal->started = portal->done = false;
-    SqlStatus status = DescribeSimpleStatement(portal, auto_commit);
-    if (status.ok()) status = RunPortal(portal, 0, auto_commit, outcome);
+    SqlStatus status;
+    if (!portal->literal_text.empty()) {
+      status = RunParameterized(portal, auto_commit, outcome);
+    } else if (status = DescribeSimpleStatement(portal, auto_commit); status.ok()) {
+      status = RunPortal(portal, 0, auto_commit, outcome);
+    }
     portal->run.reset();  // it reads through the transaction, which may end next
     return status;
   };

@@ -29,7 +29,7 @@ SqlStatus RequireFreeRoleName(CatalogChange& change, const std::string& name) {
 }
 
 SqlStatus SetPassword(CatalogChange& change, const std::string& password, RoleDescriptor* role) {
-  if (password.empty()) {
+  if (password.empty() || PasswordMatches(password, "")) {
     change.context().Notice("00000", "empty string is not a valid password, clearing password");
     role->scram_verifier.clear();
   } else if (pgwire::ScramVerifier::Parse(password).ok()) {
