@@ -95,8 +95,6 @@ class SessionContext {
   virtual bool ByteaEscape() { return false; }
   // Returns PostgreSQL's name of client_encoding.
   virtual std::string ClientEncoding() { return "UTF8"; }
-  // IntervalStyle: iso_8601, else postgres.
-  virtual bool IsoIntervals() { return false; }
 
   // ---- sequences, by OID of the relation
   virtual SqlResult<int64_t> NextVal(uint32_t sequence) {
@@ -112,11 +110,6 @@ class SessionContext {
   // Returns last_value and is_called, as SELECT from the sequence shows them.
   virtual SqlResult<std::pair<int64_t, bool>> SequenceState(uint32_t sequence) {
     return FeatureNotSupported("reading a sequence here");
-  }
-  // Raw name of a sequence owned by a column, for pg_get_serial_sequence; none if there is none.
-  virtual SqlResult<std::optional<std::string>> SerialSequence(std::string_view table,
-                                                               std::string_view column) {
-    return FeatureNotSupported("pg_get_serial_sequence here");
   }
 
   // ---- transactions
@@ -143,33 +136,6 @@ class SessionContext {
 
   // Returns the catalog of the running statement; null where there is none.
   virtual CatalogLookup* Catalog() { return nullptr; }
-
-  // ---- catalog look-ups by OID; none when there is no such object
-  virtual std::optional<std::string> RoleName(uint32_t oid) { return std::nullopt; }
-  virtual std::optional<uint32_t> FindRole(std::string_view name) { return std::nullopt; }
-  virtual std::optional<std::string> SchemaName(uint32_t oid) { return std::nullopt; }
-  virtual std::optional<uint32_t> FindSchema(std::string_view name) { return std::nullopt; }
-  virtual std::optional<std::string> DatabaseName(uint32_t oid) { return std::nullopt; }
-  struct RelationName {
-    std::string schema;
-    std::string name;
-    bool visible = true;  // found by its bare name on the search path
-  };
-  virtual std::optional<RelationName> FindRelationName(uint32_t oid) { return std::nullopt; }
-  // Parts already split and folded: {"t"} or {"s", "t"}.
-  virtual std::optional<uint32_t> FindRelation(const std::vector<std::string>& name) {
-    return std::nullopt;
-  }
-  // pg_get_indexdef; column 0 = all of it, else that column's name.
-  virtual std::optional<std::string> IndexDefinition(uint32_t index_oid, int column) {
-    return std::nullopt;
-  }
-  virtual std::optional<std::string> ConstraintDefinition(uint32_t constraint_oid, bool pretty) {
-    return std::nullopt;
-  }
-  virtual std::optional<std::string> ViewDefinition(uint32_t oid) { return std::nullopt; }
-  // Bytes of a table with its indexes, as far as known; pg_table_size, pg_total_relation_size.
-  virtual int64_t RelationSize(uint32_t oid) { return 0; }
 };
 
 }  // namespace borealis::sql

@@ -11,6 +11,7 @@ namespace borealis::writer_main {
 namespace {
 
 constexpr size_t kPasswordBytesMax = 1024;
+constexpr const char* kDefaultTempDirectory = "/tmp";
 
 config::Spec Named(std::string name, std::string description) {
   config::Spec spec;
@@ -92,6 +93,27 @@ void UseClientTls(const tls::Flags& tls_flags, bool required, Flags* flags) {
   flags->client_tls_required = required;
 }
 
+// Release 0.1 ran without the default one, so its absence only means that nothing spills.
+std::string CheckedTempDirectory(const std::string& path) {
+  const Result<uint64_t> free_bytes = env::PosixFileSystem().FreeBytes(path);
+  if (free_bytes.ok()) return path;
+  if (path != kDefaultTempDirectory) Refuse("--temp-dir: " + free_bytes.status().message());
+  return "";
+}
+
+struct InitialFlags {
+  config::Param<std::string> database, owner, password_file;
+};
+
+InitialFlags RegisterInitialFlags(config::Registry& registry) {
+  return {
+      registry.String(Named("initial-database", "Database to create with a new cluster."), "", 63),
+      registry.String(Named("initial-owner", "Login role to create as the owner of that database."),
+                      "", 63),
+      registry.String(
+          Named("initial-owner-password-file", "File with the first password of that role."), "")};
+}
+
 void UseInitialDatabase(const std::string& database, const std::string& owner,
                         const std::string& password_file, Flags* flags) {
   if (database.empty() && !owner.empty()) Refuse("--initial-owner needs --initial-database");
@@ -167,12 +189,9 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                             "File with the superuser's password; made so at each start, and when "
                             "the file changes."),
                       "");
-  auto database =
-      registry.String(Named("initial-database", "Database to create with a new cluster."), "", 63);
-  auto owner = registry.String(
-      Named("initial-owner", "Login role to create as the owner of that database."), "", 63);
-  auto owner_password = registry.String(
-      Named("initial-owner-password-file", "File with the first password of that role."), "");
+  const InitialFlags initial = RegisterInitialFlags(registry);
+  auto temp = registry.String(Named("temp-dir", "Directory for rows that exceed work_mem."),
+                              kDefaultTempDirectory);
   auto connections = registry.Int(Named("max-connections", "Sessions at once."), 100, 1, 100000);
   auto snapshot_age = registry.Time(
       Named("snapshot-age-max",
@@ -218,7 +237,8 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
     if (!read.ok()) Refuse("--superuser-password-file: " + read.status().message());
     flags.superuser_password = *std::move(read);
   }
-  UseInitialDatabase(*database, *owner, *owner_password, &flags);
+  UseInitialDatabase(*initial.database, *initial.owner, *initial.password_file, &flags);
+  flags.temp_directory = CheckedTempDirectory(*temp);
   flags.connections_max = static_cast<size_t>(*connections);
   flags.snapshots.age_max = std::chrono::duration_cast<milliseconds>(*snapshot_age);
   flags.snapshots.versions_max = static_cast<uint64_t>(*snapshot_versions);

@@ -25,6 +25,7 @@ struct Flags {
   std::string initial_owner;
   std::optional<std::string> initial_owner_password;
   txn::TxnManager::SnapshotLimits snapshots;
+  std::string temp_directory;
   size_t connections_max = 100;
   env::Duration drain_timeout{};
   bool chaos_enabled = false;

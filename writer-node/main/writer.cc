@@ -35,6 +35,7 @@ session::SessionOptions MakeSessionOptions(const Flags& flags) {
   options.writer_name = flags.storage.writer_name;
   options.software_version = kSoftwareVersion;
   options.connections_max = flags.connections_max;
+  options.temp_directory = flags.temp_directory;
   options.tls = flags.tls.clients;
   options.tls_required = flags.client_tls_required;
   return options;

@@ -1,4 +1,4 @@
-// Declares the syntax tree of the statements that act on the session, and of those on roles.
+// Declares the syntax tree of the statements that act on the session.
 #pragma once
 
 #include <cstdint>
@@ -120,30 +120,6 @@ struct LockStmt final : Statement {
 
 struct CheckpointStmt final : Statement {
   CheckpointStmt() : Statement(StatementKind::kCheckpoint) {}
-};
-
-struct RoleOptions {
-  std::optional<std::string> password;  // plain text or a SCRAM verifier
-  bool password_null = false;           // PASSWORD NULL
-  std::optional<bool> login, superuser, create_db, create_role, inherit, replication, bypass_rls;
-  std::optional<int> connection_limit;
-};
-struct CreateRoleStmt final : Statement {
-  CreateRoleStmt() : Statement(StatementKind::kCreateRole) {}
-  std::string name;
-  bool user = false;  // CREATE USER: login by default
-  RoleOptions options;
-};
-struct AlterRoleStmt final : Statement {
-  AlterRoleStmt() : Statement(StatementKind::kAlterRole) {}
-  std::string name;
-  bool current_user = false;
-  RoleOptions options;
-};
-struct DropRoleStmt final : Statement {
-  DropRoleStmt() : Statement(StatementKind::kDropRole) {}
-  std::vector<std::string> names;
-  bool if_exists = false;
 };
 
 }  // namespace borealis::parser

@@ -11,7 +11,10 @@ namespace {
 // it is read, as that of an interval does.
 bool ReadsLikeLiteral(const sql::Type& type) {
   namespace oid = sql::oid;
-  constexpr sql::TypeOid kTypes[] = {oid::kBool, oid::kBytea, oid::kInt2, oid::kInt4, oid::kInt8, oid::kNumeric, oid::kFloat4, oid::kFloat8, oid::kText, oid::kVarchar, oid::kBpchar, oid::kDate, oid::kTimestamp, oid::kTimestamptz, oid::kUuid, oid::kJson, oid::kJsonb};
+  constexpr sql::TypeOid kTypes[] = {
+      oid::kBool,      oid::kBytea,       oid::kInt2, oid::kInt4,    oid::kInt8,   oid::kNumeric,
+      oid::kFloat4,    oid::kFloat8,      oid::kText, oid::kVarchar, oid::kBpchar, oid::kDate,
+      oid::kTimestamp, oid::kTimestamptz, oid::kUuid, oid::kJson,    oid::kJsonb};
   return std::ranges::find(kTypes, type.oid) != std::end(kTypes);
 }
 
@@ -49,7 +52,8 @@ bool Session::UseParameterizedPlan(std::string_view text, Portal* portal) {
 }
 
 sql::SqlStatus Session::UseLiteralText(Portal* portal) {
-  SQL_ASSIGN_OR_RETURN(QueryPtr query, manager_->plans().Parse(portal->literal_text, {}, ScopeFor(*StatementCatalog())));
+  SQL_ASSIGN_OR_RETURN(QueryPtr query, manager_->plans().Parse(portal->literal_text, {},
+                                                               ScopeFor(*StatementCatalog())));
   *portal = Portal();
   portal->query = std::move(query);
   return {};

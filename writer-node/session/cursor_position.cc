@@ -7,7 +7,6 @@ namespace borealis::session {
 namespace {
 
 constexpr size_t kSmallCursorBytesMax = size_t{4} << 20;
-constexpr size_t kScrollCursorBytesMax = size_t{256} << 20;
 // Stands for ALL. It is beyond any real position, and sums of two do not overflow.
 constexpr int64_t kFarthest = INT64_MAX / 4;
 
@@ -19,9 +18,9 @@ sql::SqlStatus OnlyForward() {
 }  // namespace
 
 sql::SqlResult<const sql::Row*> CursorPosition::StepForward(const Source& source) {
-  if (position_ < read_) return &rows_[static_cast<size_t>(position_++)];
+  if (position_ < read_) return rows_.At(static_cast<size_t>(position_++));
   if (!exhausted_) {
-    SQL_ASSIGN_OR_RETURN(const bool more, source(&current_));
+    SQL_ASSIGN_OR_RETURN(const bool more, source(&last_));
     exhausted_ = !more;
   }
   if (exhausted_) {
@@ -29,25 +28,22 @@ sql::SqlResult<const sql::Row*> CursorPosition::StepForward(const Source& source
     return static_cast<const sql::Row*>(nullptr);
   }
   position_ = ++read_;
-  if (!scrollable()) return &current_;
-  bytes_ += sizeof(sql::Row);
-  for (const sql::Datum& value : current_) bytes_ += value.memory_bytes();
-  if (bytes_ > kScrollCursorBytesMax) {
-    return sql::SqlStatus("53200",
-                          "out of memory: a scroll cursor keeps the rows that it has read");
-  }
+  if (!scrollable()) return &last_;
+  bytes_ += executor::MemoryOf(last_);
   if (scroll_ == Scroll::kWhileSmall && bytes_ > kSmallCursorBytesMax) {
     scroll_ = Scroll::kNever;
-    rows_ = std::vector<sql::Row>();
-    return &current_;
+    rows_.Clear();
+  } else {
+    SQL_RETURN_IF_ERROR(rows_.Append(last_, policy_));
   }
-  return &rows_.emplace_back(std::exchange(current_, {}));
+  return &last_;
 }
 
 sql::SqlResult<const sql::Row*> CursorPosition::StepBack() {
   if (!scrollable()) return OnlyForward();
   position_ = std::max<int64_t>(position_ - 1, 0);
-  return position_ == 0 ? nullptr : &rows_[static_cast<size_t>(position_ - 1)];
+  if (position_ == 0) return static_cast<const sql::Row*>(nullptr);
+  return rows_.At(static_cast<size_t>(position_ - 1));
 }
 
 sql::SqlStatus CursorPosition::Seek(int64_t position, const Source& source) {

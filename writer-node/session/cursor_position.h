@@ -3,11 +3,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <vector>
+#include <utility>
 
 #include "common/sql/datum.h"
 #include "common/sql/error.h"
 #include "writer-node/parser/ast_utility.h"
+#include "writer-node/session/kept_rows.h"
 
 namespace borealis::session {
 
@@ -17,14 +18,14 @@ class CursorPosition {
   enum class Scroll : uint8_t {
     kNever,
     kWhileSmall,  // neither SCROLL nor NO SCROLL: until the rows read exceed a few MiB
-    kAlways,      // 53200 when the rows read exceed the memory limit
+    kAlways,
   };
   // Returns false at the end, and is not called again after that.
   using Source = std::function<sql::SqlResult<bool>(sql::Row*)>;
   using Sink = std::function<sql::SqlStatus(const sql::Row&)>;
 
   CursorPosition() = default;
-  explicit CursorPosition(Scroll scroll) : scroll_(scroll) {}
+  CursorPosition(Scroll scroll, SpillPolicy policy) : scroll_(scroll), policy_(std::move(policy)) {}
 
   bool scrollable() const { return scroll_ != Scroll::kNever; }
   // Returns the number of rows given to `sink`. Fails with 55000 if it cannot go back.
@@ -42,12 +43,13 @@ class CursorPosition {
                                   const Sink& sink);
 
   Scroll scroll_ = Scroll::kNever;
+  SpillPolicy policy_;
   int64_t position_ = 0;  // 0: before the first row; read_ + 1: after the last
   int64_t read_ = 0;      // from the source
   bool exhausted_ = false;
-  std::vector<sql::Row> rows_;  // all that were read, while scrollable()
-  size_t bytes_ = 0;            // of rows_
-  sql::Row current_;            // otherwise
+  KeptRows rows_;     // all that were read, while scrollable()
+  size_t bytes_ = 0;  // of those
+  sql::Row last_;     // read from the source
 };
 
 }  // namespace borealis::session

@@ -9,7 +9,7 @@ namespace {
 
 // Reads 100 rows of 64 KiB each, and returns the SQLSTATE of going back by one.
 std::string GoBackAfterManyRows(CursorPosition::Scroll scroll) {
-  CursorPosition cursor(scroll);
+  CursorPosition cursor(scroll, {});
   const auto source = [](sql::Row* row) -> sql::SqlResult<bool> {
     *row = {sql::Datum::String(std::string(size_t{64} << 10, 'x'))};
     return true;

@@ -26,9 +26,8 @@ sql::SqlStatus Session::RunDeclare(const parser::DeclareCursorStmt& stmt, const 
   cursor.hold = stmt.hold;
   cursor.created = StatementTimestamp();
   const bool forward = stmt.no_scroll || !plan->read_only;
-  cursor.position = CursorPosition(stmt.scroll ? Scroll::kAlways
-                                   : forward   ? Scroll::kNever
-                                               : Scroll::kWhileSmall);
+  const Scroll unasked = forward ? Scroll::kNever : Scroll::kWhileSmall;
+  cursor.position = CursorPosition(stmt.scroll ? Scroll::kAlways : unasked, Spilling());
   if (stmt.binary) cursor.formats = {pgwire::Format::kBinary};
   // The address that the execution borrows the parameters from must not change any more.
   Portal& placed = portals_[stmt.name] = std::move(cursor);

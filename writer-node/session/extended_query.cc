@@ -246,7 +246,7 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
       [&](Outcome* o) {
         if (auto_commit && !portal.cursor) {
           portal.run.reset();
-          portal.kept.clear();
+          portal.kept.Clear();
           portal.started = portal.done = false;
         }
         return RunPortal(&portal, limit, auto_commit, o);

@@ -16,7 +16,8 @@ struct Token {
 
   // `word` is in lower case.
   bool Is(std::string_view word) const {
-    return std::ranges::equal(text, word, [](unsigned char a, char b) { return std::tolower(a) == b; });
+    return std::ranges::equal(text, word,
+                              [](unsigned char a, char b) { return std::tolower(a) == b; });
   }
 };
 
@@ -29,9 +30,11 @@ bool IsNameCharacter(char c) {
   return std::isalnum(byte) != 0 || c == '_' || byte >= 0x80;
 }
 
-// Returns the length of the quoted token at the front, in which a quote is doubled; 0 if it is open.
+// Returns the length of the quoted token at the front, in which a quote is doubled; 0 if it is
+// open.
 size_t QuotedLength(std::string_view text) {
-  for (size_t end = text.find(text[0], 1); end != std::string_view::npos; end = text.find(text[0], end + 2)) {
+  for (size_t end = text.find(text[0], 1); end != std::string_view::npos;
+       end = text.find(text[0], end + 2)) {
     if (end + 1 == text.size() || text[end + 1] != text[0]) return end + 1;
   }
   return 0;
@@ -46,7 +49,8 @@ Token FirstToken(std::string_view text, bool sign_allowed) {
   };
   const char first = text[0];
   if (first == '\'' || first == '"') {
-    return {first == '"' ? Token::Kind::kName : Token::Kind::kString, text.substr(0, QuotedLength(text))};
+    return {first == '"' ? Token::Kind::kName : Token::Kind::kString,
+            text.substr(0, QuotedLength(text))};
   }
   if (IsDigit(first) || (sign_allowed && first == '-' && text.size() > 1 && IsDigit(text[1]))) {
     const std::string_view number = run(1, [](char c) { return IsNameCharacter(c) || c == '.'; });
@@ -61,9 +65,11 @@ Token FirstToken(std::string_view text, bool sign_allowed) {
   if (std::string_view("(),;.[]:").find(first) != std::string_view::npos) {
     return {Token::Kind::kSymbol, text.substr(0, 1)};
   }
-  const std::string_view symbol =
-      run(0, [](char c) { return std::string_view("+-*/<>=~!@#%^|?").find(c) != std::string_view::npos; });
-  const bool comment = symbol.find("--") != std::string_view::npos || symbol.find("/*") != std::string_view::npos;
+  const std::string_view symbol = run(0, [](char c) {
+    return std::string_view("+-*/<>=~!@#%^|?").find(c) != std::string_view::npos;
+  });
+  const bool comment =
+      symbol.find("--") != std::string_view::npos || symbol.find("/*") != std::string_view::npos;
   return {Token::Kind::kSymbol, comment ? "" : symbol};
 }
 
@@ -72,7 +78,8 @@ std::vector<Token> Tokenize(std::string_view text) {
   std::vector<Token> tokens;
   for (size_t at = 0; (at = text.find_first_not_of(" \t\r\n", at)) != std::string_view::npos;) {
     const Token last = tokens.empty() ? Token() : tokens.back();
-    const Token token = FirstToken(text.substr(at), last.Is("=") || last.Is("+") || last.Is("(") || last.Is(","));
+    const Token token =
+        FirstToken(text.substr(at), last.Is("=") || last.Is("+") || last.Is("(") || last.Is(","));
     if (token.text.empty() || last.Is(";")) return {};
     tokens.push_back(token);
     at += token.text.size();
@@ -83,7 +90,8 @@ std::vector<Token> Tokenize(std::string_view text) {
 
 bool EndsOperand(const std::vector<Token>& tokens, size_t i) {
   constexpr std::string_view kEnds[] = {",", ")", "and", "where", "returning", "for", "limit"};
-  return i == tokens.size() || std::ranges::any_of(kEnds, [&](std::string_view end) { return tokens[i].Is(end); });
+  return i == tokens.size() ||
+         std::ranges::any_of(kEnds, [&](std::string_view end) { return tokens[i].Is(end); });
 }
 
 // Requires i >= 3.
@@ -109,7 +117,8 @@ void AddParameter(const Token& token, ParameterizedText* out) {
   if (error != std::errc() || end != text.data() + text.size()) {
     out->types.push_back(sql::oid::kNumeric);
   } else {
-    out->types.push_back(number >= INT32_MIN && number <= INT32_MAX ? sql::oid::kInt4 : sql::oid::kInt8);
+    out->types.push_back(number >= INT32_MIN && number <= INT32_MAX ? sql::oid::kInt4
+                                                                    : sql::oid::kInt8);
   }
 }
 
@@ -128,7 +137,8 @@ std::optional<ParameterizedText> ParameterizeLiterals(std::string_view text) {
   bool in_values = false;
   for (size_t i = 1; i < tokens.size(); ++i) {
     const Token& token = tokens[i];
-    depth += static_cast<int>(token.Is("(") || token.Is("[")) - static_cast<int>(token.Is(")") || token.Is("]"));
+    depth += static_cast<int>(token.Is("(") || token.Is("[")) -
+             static_cast<int>(token.Is(")") || token.Is("]"));
     if (depth == 0 && token.kind == Token::Kind::kName) in_values = token.Is("values");
     const bool literal = token.kind == Token::Kind::kNumber || token.kind == Token::Kind::kString;
     if (!literal || i < 3 || !EndsOperand(tokens, i + 1)) continue;

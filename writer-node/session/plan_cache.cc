@@ -164,8 +164,10 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
   return plan;
 }
 
-QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& types, const PlanScope& scope) {
-  const auto found = text.size() > kTextBytesMax ? entries_.end() : entries_.find(CacheKey(text, types, scope));
+QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& types,
+                         const PlanScope& scope) {
+  const auto found =
+      text.size() > kTextBytesMax ? entries_.end() : entries_.find(CacheKey(text, types, scope));
   if (found == entries_.end()) {
     ++misses_;
     return nullptr;
@@ -177,7 +179,8 @@ QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& typ
 
 void PlanCache::Add(const QueryPtr& query, const PlanScope& scope) {
   const std::string_view text = query->text;
-  if (query->statement == nullptr || !IsPlanned(*query->statement) || text.size() > kTextBytesMax) return;
+  if (query->statement == nullptr || !IsPlanned(*query->statement) || text.size() > kTextBytesMax)
+    return;
   const auto [entry, added] = entries_.try_emplace(CacheKey(text, query->given_types, scope));
   if (!added) return;
   recent_.emplace_front(entry->first, query);
@@ -188,13 +191,15 @@ void PlanCache::Add(const QueryPtr& query, const PlanScope& scope) {
   }
 }
 
-sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vector<uint32_t>& types, const PlanScope& scope) {
+sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vector<uint32_t>& types,
+                                          const PlanScope& scope) {
   if (QueryPtr known = Find(text, types, scope)) return known;
   SQL_ASSIGN_OR_RETURN(auto statements, parser::Parse(text));
   if (statements.size() > 1) {
     return sql::SqlStatus("42601", "cannot insert multiple commands into a prepared statement");
   }
-  QueryPtr query = MakeQuery(text, statements.empty() ? nullptr : std::move(statements[0].statement), types);
+  QueryPtr query =
+      MakeQuery(text, statements.empty() ? nullptr : std::move(statements[0].statement), types);
   Add(query, scope);
   return query;
 }

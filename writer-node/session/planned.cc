@@ -8,6 +8,7 @@
 // answered, also before an error is. When it does not stand, what the statement did is undone and
 // it starts again with that catalog. Statements that read system tables, and in repeatable read
 // those that are not a single point write, take the snapshot first: they need it anyway.
+#include "writer-node/planner/explain.h"
 #include "writer-node/session/access/plan_privileges.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
@@ -108,6 +109,11 @@ sql::SqlStatus Session::CheckReadOnly(const planner::Plan& plan) const {
           "cannot execute " + std::string(CommandOf(plan)) + " in a read-only transaction"};
 }
 
+SpillPolicy Session::Spilling() const {
+  return {static_cast<size_t>(settings_.Int(SettingId::kWorkMem)) << 10,
+          manager_->options().temp_directory};
+}
+
 executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snapshot,
                                                const std::vector<sql::Datum>* params,
                                                bool auto_commit) {
@@ -119,6 +125,9 @@ executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snaps
   context.params = params;
   context.virtual_tables = &virtual_tables_;
   context.auto_commit = auto_commit;
+  SpillPolicy policy = Spilling();
+  context.work_mem = policy.memory_bytes;
+  context.temp_directory = std::move(policy.directory);
   context.extra_float_digits = static_cast<int>(settings_.Int(SettingId::kExtraFloatDigits));
   return context;
 }
@@ -190,6 +199,8 @@ sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& 
   statement_catalog_ = choice->snapshot;
   const txn::Savepoint savepoint = txn->SetSavepoint();
   executor::ExecContext context = MakeExecContext(choice->snapshot, &portal->params, auto_commit);
+  context.profile = portal->profile;
+  if (portal->profile != nullptr) portal->profile->nodes.clear();  // of a start that was undone
   context.ask_ahead = *choice->ask_ahead;
   // Tables of pg_catalog are read from the snapshot given, and do not move with the transaction's.
   context.begun = !plan->reads_virtual_tables;

@@ -5,8 +5,6 @@
 namespace borealis::session {
 namespace {
 
-constexpr size_t kKeptBytesMax = size_t{256} << 20;
-
 std::string TagOf(const planner::Plan& plan, uint64_t rows) {
   const bool insert = plan.command == planner::CommandKind::kInsert;
   return std::string(planner::CommandName(plan.command)) + (insert ? " 0 " : " ") +
@@ -16,9 +14,9 @@ std::string TagOf(const planner::Plan& plan, uint64_t rows) {
 }  // namespace
 
 sql::SqlResult<bool> Session::NextRow(Portal* portal, sql::Row* row) {
-  if (!portal->kept.empty()) {
-    *row = std::move(portal->kept.front());
-    portal->kept.pop_front();
+  if (portal->kept.HasNext()) {
+    SQL_ASSIGN_OR_RETURN(const sql::Row* const kept, portal->kept.Next());
+    *row = *kept;
     return true;
   }
   if (portal->run == nullptr) return false;
@@ -56,22 +54,18 @@ sql::SqlStatus Session::RunPlanned(Portal* portal, int64_t limit, bool auto_comm
 }
 
 sql::SqlStatus Session::KeepStreamingPortals(const Portal* except) {
-  size_t bytes = 0;
   for (auto& [name, portal] : portals_) {
     if (&portal == except || portal.run == nullptr || portal.done) continue;
+    const SpillPolicy policy = Spilling();
+    portal.pulling = true;
     sql::Row row;
     while (true) {
       SQL_ASSIGN_OR_RETURN(bool more, portal.run->Next(&row));
       if (!more) break;
-      for (const sql::Datum& value : row) bytes += value.memory_bytes();
-      if (bytes > kKeptBytesMax) {
-        return {"53200",
-                "out of memory: the rest of a portal's rows must be kept while another "
-                "statement runs"};
-      }
-      portal.kept.push_back(std::move(row));
+      SQL_RETURN_IF_ERROR(portal.kept.Append(std::move(row), policy));
       row = {};
     }
+    portal.pulling = false;
     portal.run.reset();
   }
   return {};

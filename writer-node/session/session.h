@@ -4,7 +4,6 @@
 // Each section of the class below names the file that implements it.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -50,7 +49,7 @@ struct Portal {
 
   planner::PlanRef plan;                     // once it has started
   std::unique_ptr<executor::Execution> run;  // null before the start and after the end
-  std::deque<sql::Row> kept;  // rows pulled ahead, because another statement had to run
+  KeptRows kept;  // rows pulled ahead, because another statement had to run
   // What a utility statement answers: columns and all rows.
   std::vector<planner::OutputColumn> columns;
   bool started = false;
@@ -67,6 +66,7 @@ struct Portal {
   bool pulling = false;  // an error now loses rows
   std::string tag;       // of a utility statement that has run
   bool check_privileges = true;
+  planner::Profile* profile = nullptr;  // of EXPLAIN ANALYZE
   // The client's text, if `query` has parameters in the place of its literals. Borrowed.
   std::string_view literal_text;
   bool literals_failed = false;  // that query has no plan, or one with other parameter types
@@ -242,6 +242,9 @@ class Session final : private sql::SessionContext, private StatementContext {
   executor::ExecContext MakeExecContext(const catalog::SnapshotPtr& snapshot,
                                         const std::vector<sql::Datum>* params,
                                         bool auto_commit) override;
+  SpillPolicy Spilling() const;
+
+  // ---- portal_rows.cc
   SqlResult<bool> NextRow(Portal* portal, sql::Row* row);
   // Another statement is about to run: portals that are still streaming take the rest of their rows
   // now, as they must not see it.
@@ -291,10 +294,12 @@ class Session final : private sql::SessionContext, private StatementContext {
   SqlStatus RequireBlock(std::string_view command) const;
   void WarnOutsideBlock(std::string_view command);
   SqlStatus RunSetConstraints(const parser::SetConstraintsStmt& stmt, Outcome* outcome);
-  SqlStatus RunExplain(const parser::ExplainStmt& stmt, Portal* portal, bool auto_commit,
-                       Outcome* outcome);
   // Returns a portal for the statement inside DECLARE or EXPLAIN, with the outer one's parameters.
   static Portal InnerPortal(const Portal& outer);
+
+  // ---- explain.cc
+  SqlStatus RunExplain(const parser::ExplainStmt& stmt, Portal* portal, bool auto_commit,
+                       Outcome* outcome);
 
   // ---- set_and_show.cc
   SqlStatus RunSet(const parser::SetStmt& stmt, Outcome* outcome);
@@ -324,19 +329,6 @@ class Session final : private sql::SessionContext, private StatementContext {
 
   // ---- ddl.cc, copy.cc
   SqlStatus RunDdl(const Query& query, Outcome* outcome);
-  SqlStatus ApplyDdl(const binder::BoundDdl& bound);
-  SqlStatus AddColumn(const binder::RelationRef& table, const binder::AlterAddColumn& add,
-                      catalog::Ddl* ddl);
-  // What rows that are there get for a new column; none if each gets a value of its own.
-  SqlResult<std::optional<Bytes>> ValueForRows(const catalog::NewColumn& column);
-  SqlStatus ApplyDrop(const binder::BoundDrop& drop, catalog::Ddl* ddl);
-  SqlStatus ApplyAlter(const binder::BoundAlterTable& alter, catalog::Ddl* ddl);
-  SqlStatus RunRole(const parser::Statement& stmt, Outcome* outcome);
-  SqlStatus SetRoleOptions(const parser::RoleOptions& options, catalog::RoleDescriptor* role);
-  // 42501 unless this session's role, by the transaction's catalog, may do it; `old` is null for
-  // CREATE.
-  SqlStatus CheckMayPutRole(const catalog::CatalogSnapshot& catalog,
-                            const parser::RoleOptions& options, const catalog::RoleDescriptor* old);
   SqlStatus RunCopy(const parser::CopyStmt& stmt, const Query& query, Outcome* outcome);
   // Columns of a utility statement that answers rows.
   SqlResult<bool> UtilityColumns(const Query& query, std::vector<planner::OutputColumn>* columns);

@@ -95,13 +95,13 @@ sql::SqlStatus Session::RunShow(const parser::ShowStmt& stmt, Portal* portal, Ou
   SQL_RETURN_IF_ERROR(UtilityColumns(*portal->query, &portal->columns).status());
   if (stmt.name != "all") {
     SQL_ASSIGN_OR_RETURN(const std::string value, settings_.Show(stmt.name));
-    portal->kept.push_back({sql::Datum::String(value)});
-    return {};
+    return portal->kept.Append({sql::Datum::String(value)});
   }
   for (const catalog::SettingRow& row : settings_.Describe()) {
     SQL_ASSIGN_OR_RETURN(const std::string value, settings_.Show(row.name));
-    portal->kept.push_back({sql::Datum::String(row.name), sql::Datum::String(value),
-                            sql::Datum::String(row.description)});
+    SQL_RETURN_IF_ERROR(
+        portal->kept.Append({sql::Datum::String(row.name), sql::Datum::String(value),
+                             sql::Datum::String(row.description)}));
   }
   return {};
 }

@@ -143,6 +143,13 @@ std::vector<catalog::SettingRow> Settings::Describe() const {
       row.max_value = BoundText(d, d.max);
     }
   }
+  // Unlike PostgreSQL, release 0.1 listed them.
+  for (const auto& [name, index] : custom_) {
+    catalog::SettingRow& row = rows.emplace_back();
+    row.name = name;
+    row.value = values_[index].current.text;
+    row.category = "Customized Options";
+  }
   return rows;
 }
 

@@ -35,7 +35,7 @@ class Settings {
   const std::vector<std::string>& search_path() const { return search_path_; }
   const sql::DateTimeSettings& date_time() const { return date_time_; }
   const sql::Encoding& client_encoding() const { return *client_encoding_; }
-  // Returns the rows of pg_settings, sorted by name.
+  // Returns the rows of pg_settings, sorted by name, with the custom settings last.
   std::vector<catalog::SettingRow> Describe() const;
 
   // ---- changes; they fail with 42704, 42602, 22023, 42501, 55P02 or 0A000

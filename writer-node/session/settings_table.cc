@@ -102,6 +102,9 @@ void AddOwn(std::vector<SettingDefinition>* all) {
               "How often a conflicting single-statement transaction is run again."),
        Number(kBytesMax, "borealis.transaction_bytes_max", "1048576", 64, 4194304,
               "The largest size of a transaction's changes.", SettingUnit::kKilobytes),
+       Number(kWorkMem, "work_mem", "4096", 64, kIntMax,
+              "Sets the memory that a sort or a cursor uses before it writes temporary files.",
+              SettingUnit::kKilobytes),
        Internal(Text(kWriter, "borealis.writer", "", "The name of this writer.")),
        Reported(Text(kApplicationName, "application_name", "",
                      "Sets the application name to be reported.")),
@@ -329,7 +332,6 @@ void AddWithoutEffect(std::vector<SettingDefinition>* all) {
        Number(kOther, "tcp_keepalives_idle", "0", 0, kIntMax, kNoEffect, SettingUnit::kSeconds),
        Number(kOther, "tcp_keepalives_interval", "0", 0, kIntMax, kNoEffect, SettingUnit::kSeconds),
        Number(kOther, "temp_buffers", "1024", 8, 1073741823, kNoEffect, SettingUnit::kBlocks),
-       Number(kWorkMem, "work_mem", "4096", 64, kIntMax, kNoEffect, kilobytes),
        Real("vacuum_cost_delay", "0", 0, 100, SettingUnit::kMilliseconds),
        Text(kOther, "default_text_search_config", "pg_catalog.simple", kNoEffect),
        Text(kOther, "temp_tablespaces", "", kNoEffect)});

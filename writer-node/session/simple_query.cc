@@ -69,7 +69,7 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
   const auto work = [&](Outcome* outcome) -> SqlStatus {
     // A turn after a lost one starts from nothing.
     portal->run.reset();
-    portal->kept.clear();
+    portal->kept.Clear();
     portal->started = portal->done = false;
     SqlStatus status;
     if (!portal->literal_text.empty()) {

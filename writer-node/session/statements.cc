@@ -145,13 +145,13 @@ sql::SqlStatus Session::RunPortal(Portal* portal, int64_t limit, bool auto_commi
   }
   // Rows of SHOW, EXPLAIN, FETCH, EXECUTE.
   int64_t count = 0;
-  while (!portal->kept.empty()) {
+  while (portal->kept.HasNext()) {
     if (limit > 0 && count == limit) {
       outcome->suspended = true;
       return {};
     }
-    SQL_RETURN_IF_ERROR(SendRow(*portal, portal->formats, portal->kept.front()));
-    portal->kept.pop_front();
+    SQL_ASSIGN_OR_RETURN(const sql::Row* const row, portal->kept.Next());
+    SQL_RETURN_IF_ERROR(SendRow(*portal, portal->formats, *row));
     ++count;
   }
   outcome->tag = portal->tag;

@@ -1,4 +1,4 @@
-// Dispatches the statements that are not planned, and runs transaction control and EXPLAIN.
+// Dispatches the statements that are not planned, and runs transaction control.
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/access/statements.h"
@@ -12,12 +12,6 @@ using parser::StatementKind;
 
 planner::OutputColumn TextColumn(std::string name) {
   return {std::move(name), {sql::oid::kText, -1}};
-}
-
-sql::Row TextRow(std::initializer_list<std::string_view> values) {
-  sql::Row row;
-  for (std::string_view value : values) row.push_back(sql::Datum::String(value));
-  return row;
 }
 
 // What a failed block still accepts.
@@ -223,44 +217,6 @@ sql::SqlStatus Session::RunTransactionStmt(const parser::TransactionStmt& stmt, 
   return sql::InternalError("unknown transaction statement");
 }
 
-// ----------------------------------------------------------------------------- EXPLAIN and others
-
-sql::SqlStatus Session::RunExplain(const parser::ExplainStmt& stmt, Portal* portal,
-                                   bool auto_commit, Outcome* outcome) {
-  outcome->tag = "EXPLAIN";
-  SQL_RETURN_IF_ERROR(UtilityColumns(*portal->query, &portal->columns).status());
-  Portal inner = InnerPortal(*portal);
-  if (stmt.statement->kind == StatementKind::kExecute) {
-    const auto& execute = static_cast<const parser::ExecuteStmt&>(*stmt.statement);
-    SQL_ASSIGN_OR_RETURN(inner, PortalForExecute(execute, portal->query->text));
-  }
-  if (inner.query == nullptr) return sql::FeatureNotSupported("EXPLAIN of a utility statement");
-  SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, PlanForDescribe(&inner.query, &inner.param_types));
-  SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *StatementCatalog()));
-  if (stmt.analyze) {
-    const env::MonotonicTime began = services_.loop->clock().Monotonic();
-    uint64_t rows = 0;
-    Outcome ignored;
-    SQL_RETURN_IF_ERROR(RunPlanned(&inner, 0, auto_commit, &ignored, [&rows](const sql::Row&) {
-      ++rows;
-      return SqlStatus();
-    }));
-    const auto micros = (services_.loop->clock().Monotonic() - began).count();
-    for (const std::string& line : planner::ExplainPlan(*inner.plan, stmt.costs, stmt.verbose)) {
-      portal->kept.push_back(TextRow({line}));
-    }
-    portal->kept.push_back(TextRow({"Actual rows: " + std::to_string(rows)}));
-    char text[64];
-    std::snprintf(text, sizeof text, "Execution Time: %.3f ms", static_cast<double>(micros) / 1000);
-    portal->kept.push_back(TextRow({text}));
-    return {};
-  }
-  for (const std::string& line : planner::ExplainPlan(*plan, stmt.costs, stmt.verbose)) {
-    portal->kept.push_back(TextRow({line}));
-  }
-  return {};
-}
-
 sql::SqlResult<bool> Session::UtilityColumns(const Query& query,
                                              std::vector<planner::OutputColumn>* columns) {
   const parser::Statement& stmt = *query.statement;
@@ -279,6 +235,9 @@ sql::SqlResult<bool> Session::UtilityColumns(const Query& query,
     *columns = {TextColumn(definition != nullptr ? std::string(definition->name) : name)};
   } else if (stmt.kind == StatementKind::kExplain) {
     *columns = {TextColumn("QUERY PLAN")};
+    if (static_cast<const parser::ExplainStmt&>(stmt).format == parser::ExplainFormat::kJson) {
+      columns->front().type = {sql::oid::kJson};
+    }
   } else if (stmt.kind == StatementKind::kFetch) {
     const auto& fetch = static_cast<const parser::FetchStmt&>(stmt);
     if (fetch.move) return false;

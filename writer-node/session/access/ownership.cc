@@ -3,6 +3,7 @@
 
 #include "writer-node/session/access/acl_editor.h"
 #include "writer-node/session/access/catalog_change.h"
+#include "writer-node/session/ddl.h"
 
 namespace borealis::session {
 namespace {
@@ -159,7 +160,7 @@ SqlStatus DropOwned(CatalogChange& change, const parser::RoleListStmt& stmt) {
     return {};
   }));
   if (owned.empty()) return {};
-  return sql::FeatureNotSupported("DROP OWNED of a role that owns objects");
+  return DropObjects(change.context(), owned, stmt.cascade);
 }
 
 SqlStatus RequireNoDependents(CatalogChange& change, const catalog::RoleDescriptor& role) {
