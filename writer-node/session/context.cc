@@ -72,7 +72,7 @@ sql::SqlStatus Session::Sleep(double seconds) {
   const auto micros = static_cast<int64_t>(std::min(seconds, 1e9) * 1e6);
   const env::MonotonicTime end = services_.loop->clock().Monotonic() + env::Duration(micros);
   while (true) {
-    SQL_RETURN_IF_ERROR(CheckCancel());
+    SQL_RETURN_IF_ERROR(CancelStatus());
     const env::Duration left = end - services_.loop->clock().Monotonic();
     if (left.count() <= 0) return {};
     (void)cancel_event_.WaitFor(left).ok();
@@ -122,7 +122,7 @@ sql::SqlStatus Session::WithSequence(const std::string& name, const std::functio
     if (status.code() == Code::kResourceExhausted) return {"2200H", status.message()};
     if (status.code() == Code::kInvalidArgument) return {"22003", status.message()};
     if (status.code() != Code::kDeadlineExceeded) return sql::FromStatus(status);
-    SQL_RETURN_IF_ERROR(CheckCancel());
+    SQL_RETURN_IF_ERROR(CancelStatus());
     if (clock.Monotonic() >= end) {
       return SqlStatus("55P03", "could not obtain lock on sequence \"" + name + "\"")
           .WithHint("Another transaction has reset or dropped it, and has not ended yet.");
@@ -257,7 +257,7 @@ sql::SqlStatus Session::RunInterruptible(const std::function<void()>& call) {
   });
   SqlStatus why;
   while (!done && why.ok()) {
-    if (why = CheckCancel(); !why.ok()) break;
+    if (why = CancelStatus(); !why.ok()) break;
     if (limit == 0) {
       if (!cancel_event_.Wait().ok()) why = {"57P01", "the writer is stopping"};
       continue;

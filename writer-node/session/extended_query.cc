@@ -235,7 +235,7 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
     if (!next.ok()) {
       if (next.code() == Code::kCorruption) return Malformed(next.status());
       // Gone, or told to go, before it said that this is to be done.
-      SQL_RETURN_IF_ERROR(CheckCancel());
+      SQL_RETURN_IF_ERROR(CancelStatus());
       closed_ = true;
       return {};
     }

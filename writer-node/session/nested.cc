@@ -17,15 +17,6 @@ sql::SqlError NoticeFields(std::string sqlstate, std::string message, std::strin
   return notice;
 }
 
-// The result does not own the statement, and must not outlive it.
-sql::SqlResult<QueryPtr> BorrowedQuery(const parser::Statement& statement, std::string_view text) {
-  if (!IsPlanned(statement)) return sql::FeatureNotSupported("a nested utility statement");
-  auto query = std::make_shared<Query>();
-  query->text = text;
-  query->statement = std::shared_ptr<const parser::Statement>(std::shared_ptr<void>(), &statement);
-  return query;
-}
-
 }  // namespace
 
 void StatementContext::Notice(std::string sqlstate, std::string message, std::string detail) {
@@ -51,6 +42,11 @@ sql::SqlResult<catalog::SnapshotPtr> Session::BeginCatalogChange() {
   block_.txn()->BeginStatement();
   SQL_ASSIGN_OR_RETURN(catalog::SnapshotPtr snapshot, ExactCatalog());
   SQL_RETURN_IF_ERROR(RecordCatalogRead());
+  // A session outlives DROP ROLE, but must not make objects that belong to nobody.
+  if (snapshot->FindRoleByOid(current_role()) == nullptr) {
+    return SqlStatus("42704",
+                     "role " + std::to_string(current_role()) + " was concurrently dropped");
+  }
   block_.set_has_ddl();
   block_.set_has_queried();
   return snapshot;
@@ -61,19 +57,24 @@ sql::SqlStatus Session::RequireOwnTransaction(std::string_view command) {
   return {"25001", std::string(command) + " cannot run inside a transaction block"};
 }
 
+// The portal does not own the statement, and must not outlive it.
+sql::SqlResult<Portal> Session::NestedPortal(const parser::Statement& statement,
+                                             std::string_view text, const NestedOptions& options) {
+  if (!IsPlanned(statement)) return sql::FeatureNotSupported("a nested utility statement");
+  const Query* inner = ddl_portal_ != nullptr ? ddl_portal_->query->inner.get() : nullptr;
+  if (inner != nullptr && inner->statement.get() == &statement) return InnerPortal(*ddl_portal_);
+  Portal portal;
+  portal.query = MakeQuery(text, {std::shared_ptr<void>(), &statement}, options.param_types);
+  portal.param_types = options.param_types;
+  portal.params = options.params;
+  return portal;
+}
+
 sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& statement,
                                                 std::string_view text,
                                                 const NestedOptions& options) {
   if (nesting_ >= kNestingMax) return SqlStatus("54001", "stack depth limit exceeded");
-  Portal portal;
-  if (statement.kind == parser::StatementKind::kExecute) {
-    SQL_ASSIGN_OR_RETURN(
-        portal, PortalForExecute(static_cast<const parser::ExecuteStmt&>(statement), text));
-  } else {
-    SQL_ASSIGN_OR_RETURN(portal.query, BorrowedQuery(statement, text));
-    portal.query->given_types = portal.param_types = options.param_types;
-    portal.params = options.params;
-  }
+  SQL_ASSIGN_OR_RETURN(Portal portal, NestedPortal(statement, text, options));
   portal.check_privileges = options.check_privileges;
   NestedResult result;
   const auto run = [&]() -> SqlStatus {
@@ -103,9 +104,9 @@ sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& stateme
 
 sql::SqlResult<planner::PlanRef> Session::PlanNested(const parser::Statement& statement,
                                                      std::string_view text) {
-  SQL_ASSIGN_OR_RETURN(const QueryPtr query, BorrowedQuery(statement, text));
+  SQL_ASSIGN_OR_RETURN(Portal portal, NestedPortal(statement, text, {}));
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
-  return PlanFor(query.get(), snapshot, ScopeFor(*snapshot));
+  return PlanWithTypes(&portal.query, portal.param_types, snapshot, ScopeFor(*snapshot));
 }
 
 }  // namespace borealis::session

@@ -70,6 +70,9 @@ QueryPtr MakeQuery(const SharedText& text, std::shared_ptr<const parser::Stateme
     inner = static_cast<const parser::DeclareCursorStmt&>(*query->statement).select;
   } else if (query->statement->kind == parser::StatementKind::kExplain) {
     inner = static_cast<const parser::ExplainStmt&>(*query->statement).statement;
+  } else if (query->statement->kind == parser::StatementKind::kCreateTableAs) {
+    const auto& create = static_cast<const parser::CreateTableAsStmt&>(*query->statement);
+    if (!create.materialized) inner = {query->statement, create.query.get()};
   }
   if (inner != nullptr && IsPlanned(*inner)) query->inner = MakeQuery(text, inner, given_types);
   return query;

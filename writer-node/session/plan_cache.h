@@ -57,7 +57,7 @@ struct Query {
   PlanScope planned_scope;
   std::vector<catalog::StatisticsPtr> planned_statistics;  // of the plan's dependencies
 
-  std::shared_ptr<Query> inner;  // of DECLARE and EXPLAIN: the statement that is planned
+  std::shared_ptr<Query> inner;  // the planned part of DECLARE, EXPLAIN and CREATE TABLE AS
 };
 using QueryPtr = std::shared_ptr<Query>;
 

@@ -56,7 +56,7 @@ sql::SqlResult<catalog::SnapshotPtr> Session::ExactCatalog() {
   // Another writer has dropped it, and could not end this session.
   terminate_ = true;
   cancel_ = CancelReason::kTerminate;
-  return CheckCancel().WithDetail("Database \"" + database_ + "\" was dropped.");
+  return CancelStatus().WithDetail("Database \"" + database_ + "\" was dropped.");
 }
 
 sql::SqlStatus Session::RecordCatalogRead() {
@@ -67,7 +67,9 @@ sql::SqlStatus Session::RecordCatalogRead() {
 }
 
 sql::SqlResult<catalog::SnapshotPtr> Session::FreshCatalog() {
-  return block_.txn() != nullptr ? ExactCatalog() : StrongCatalog();
+  // In read committed the transaction's snapshot is that of the statement before.
+  const bool own = block_.has_ddl() || block_.isolation() != txn::Isolation::kReadCommitted;
+  return block_.txn() != nullptr && own ? ExactCatalog() : StrongCatalog();
 }
 
 sql::SqlResult<catalog::SnapshotPtr> Session::StrongCatalog() {
@@ -194,7 +196,7 @@ sql::SqlResult<planner::PlanRef> Session::PlanPortal(Portal* portal, bool auto_c
 sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& plan,
                                         bool auto_commit, PlanChoice* choice) {
   // A cancel that came while the catalog was awaited: the statement's begin would forget it.
-  SQL_RETURN_IF_ERROR(CheckCancel());
+  SQL_RETURN_IF_ERROR(CancelStatus());
   txn::Txn* txn = block_.txn();
   statement_catalog_ = choice->snapshot;
   const txn::Savepoint savepoint = txn->SetSavepoint();
@@ -246,7 +248,7 @@ sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& 
 sql::SqlStatus Session::StartPlanned(Portal* portal, bool auto_commit) {
   if (portal->started) return {};
   SQL_RETURN_IF_ERROR(block_.CheckUsable());
-  SQL_RETURN_IF_ERROR(CheckCancel());
+  SQL_RETURN_IF_ERROR(CancelStatus());
   SQL_RETURN_IF_ERROR(KeepStreamingPortals(portal));
   txn::Txn* txn = block_.txn();
   txn->set_lock_timeout(std::chrono::milliseconds(settings_.Int(SettingId::kLockTimeout)));

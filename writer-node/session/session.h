@@ -216,6 +216,8 @@ class Session final : private sql::SessionContext, private StatementContext {
   void NoteQuery(std::string_view text);
   void BeginStatement();
   void EndStatement();
+  // Returns 57014 or 57P01 once the statement was cancelled. Never waits.
+  SqlStatus CancelStatus() const;
   // The statement's own error, or 57014 / 57P01 when it failed because it was cancelled.
   SqlStatus Explain(SqlStatus status) const;
   // With their transaction; `running` stays.
@@ -278,6 +280,8 @@ class Session final : private sql::SessionContext, private StatementContext {
   const Services& services() override { return services_; }
   const Settings& settings() override { return settings_; }
   TransactionBlock& block() override { return block_; }
+  SqlResult<Portal> NestedPortal(const parser::Statement& statement, std::string_view text,
+                                 const NestedOptions& options);
   SqlResult<catalog::SnapshotPtr> BeginCatalogChange() override;
   SqlStatus RequireOwnTransaction(std::string_view command) override;
   SqlResult<NestedResult> RunNested(const parser::Statement& statement, std::string_view text,
@@ -426,10 +430,11 @@ class Session final : private sql::SessionContext, private StatementContext {
 
   // The running statement.
   bool running_ = false;
-  bool began_transaction_ = false;            // no statement came before it in its transaction
-  bool several_statements_ = false;           // it belongs to a simple query that has others
-  int nesting_ = 0;                           // of RunNested
-  catalog::Oid nested_role_ = 0;              // NestedOptions::role
+  bool began_transaction_ = false;      // no statement came before it in its transaction
+  bool several_statements_ = false;     // it belongs to a simple query that has others
+  int nesting_ = 0;                     // of RunNested
+  catalog::Oid nested_role_ = 0;        // NestedOptions::role
+  const Portal* ddl_portal_ = nullptr;  // while it runs; has the parameters of CREATE TABLE AS
   std::vector<catalog::Oid> written_tables_;  // it may use their identity sequences
   CancelReason cancel_ = CancelReason::kNone;
   env::FiberEvent cancel_event_;

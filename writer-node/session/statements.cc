@@ -1,4 +1,5 @@
 // Running one statement in its transaction; running it again when it lost.
+#include "writer-node/executor/give_way.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
 
@@ -50,7 +51,13 @@ void Session::EndStatement() {
       static_cast<uint64_t>((services_.loop->clock().Monotonic() - statement_began_).count()));
 }
 
+// Long computations call this. Timers and cancel requests run only if they let the loop turn.
 sql::SqlStatus Session::CheckCancel() {
+  executor::GiveWay();
+  return CancelStatus();
+}
+
+sql::SqlStatus Session::CancelStatus() const {
   switch (cancel_) {
     case CancelReason::kNone:
       return {};
@@ -66,7 +73,7 @@ sql::SqlStatus Session::CheckCancel() {
 
 sql::SqlStatus Session::Explain(SqlStatus status) const {
   if (status.ok() || status.sqlstate() != "57014") return status;
-  SqlStatus why = const_cast<Session*>(this)->CheckCancel();
+  SqlStatus why = CancelStatus();
   return why.ok() ? status : why;
 }
 

@@ -1,5 +1,6 @@
 // Dispatches the statements that are not planned, and runs transaction control.
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/ddl/ddl.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/access/statements.h"
 #include "writer-node/session/session.h"
@@ -22,44 +23,13 @@ bool EndsBlock(const parser::Statement& statement) {
   return what == kCommit || what == kRollback || what == kRollbackTo;
 }
 
-// Returns the name of a statement that ddl.cc runs; empty for any other.
-std::string_view DdlCommand(StatementKind kind) {
-  using enum StatementKind;
-  constexpr std::pair<StatementKind, std::string_view> kCommands[] = {
-      {kCreateTable, "CREATE TABLE"},
-      {kDrop, "DROP"},
-      {kAlterTable, "ALTER TABLE"},
-      {kRename, "ALTER TABLE"},
-      {kCreateIndex, "CREATE INDEX"},
-      {kCreateSequence, "CREATE SEQUENCE"},
-      {kAlterSequence, "ALTER SEQUENCE"},
-      {kTruncate, "TRUNCATE TABLE"},
-      {kCreateSchema, "CREATE SCHEMA"},
-      {kCreateView, "CREATE VIEW"},
-      {kCreateTableAs, "CREATE TABLE AS"},
-      {kRefreshView, "REFRESH MATERIALIZED VIEW"},
-      {kCreateEnum, "CREATE TYPE"},
-      {kAlterEnum, "ALTER TYPE"},
-      {kCreateDomain, "CREATE DOMAIN"},
-      {kAlterDomain, "ALTER DOMAIN"},
-      {kCreateComposite, "CREATE TYPE"},
-      {kCreateCollation, "CREATE COLLATION"},
-      {kCreateExtension, "CREATE EXTENSION"},
-      {kSetSchema, "ALTER TABLE"},
-      {kReindex, "REINDEX"}};
-  for (const auto& [known, name] : kCommands) {
-    if (known == kind) return name;
-  }
-  return "";
-}
-
 // Returns the name of a statement that a read-only transaction refuses; empty for any other.
-std::string_view WritingCommand(const parser::Statement& statement) {
+std::string WritingCommand(const parser::Statement& statement) {
   if (statement.kind == StatementKind::kCopy) {
     return static_cast<const parser::CopyStmt&>(statement).from ? "COPY FROM" : "";
   }
-  const std::string_view ddl = DdlCommand(statement.kind);
-  return ddl.empty() ? AccessStatementTag(statement) : ddl;
+  if (binder::IsDdl(statement)) return std::string(ddl::CommandTag(statement));
+  return std::string(AccessStatementTag(statement));
 }
 
 // Returns whether the statement takes a snapshot of its own, which open portals must not see.
@@ -94,17 +64,22 @@ sql::SqlStatus Session::RunUtility(Portal* portal, bool auto_commit, Outcome* ou
   const QueryPtr query = portal->query;
   const parser::Statement& stmt = *query->statement;
   if (!EndsBlock(stmt)) SQL_RETURN_IF_ERROR(block_.CheckUsable());
-  SQL_RETURN_IF_ERROR(CheckCancel());
-  const std::string_view writing = WritingCommand(stmt);
+  SQL_RETURN_IF_ERROR(CancelStatus());
+  const std::string writing = WritingCommand(stmt);
   if (block_.read_only() && !writing.empty()) {
-    return {"25006", "cannot execute " + std::string(writing) + " in a read-only transaction"};
+    return {"25006", "cannot execute " + writing + " in a read-only transaction"};
   }
   if (TakesSnapshot(stmt)) {
     SQL_RETURN_IF_ERROR(KeepStreamingPortals(portal));
     block_.txn()->set_lock_timeout(
         std::chrono::milliseconds(settings_.Int(SettingId::kLockTimeout)));
   }
-  if (!DdlCommand(stmt.kind).empty()) return RunDdl(*query, outcome);
+  if (binder::IsDdl(stmt)) {
+    ddl_portal_ = portal;
+    SqlStatus status = RunDdl(*query, outcome);
+    ddl_portal_ = nullptr;
+    return status;
+  }
   outcome->tag = AccessStatementTag(stmt);
   if (!outcome->tag.empty()) return ExecuteAccessStatement(*this, stmt);
   return DispatchUtility(portal, auto_commit, outcome);
