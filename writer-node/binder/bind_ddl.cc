@@ -47,6 +47,19 @@ void ExposeTableColumns(Binder& binder, const catalog::TableDescriptor& table, S
   scope->relations.push_back(std::move(relation));
 }
 
+ExprPtr BindForUse(Binder& binder, const parser::Expr& expr, Scope* scope, RowExprUse use) {
+  try {
+    return binder.BindExpr(expr, scope, ClauseOfUse(use));
+  } catch (const BindFailure& failure) {
+    const std::string& message = failure.status.message();
+    const bool column =
+        message.starts_with("missing FROM-clause") ||
+        (failure.status.sqlstate() == "42703" && message.ends_with("does not exist"));
+    if (use != RowExprUse::kDefault || !column) throw;
+    Fail("0A000", "cannot use column reference in DEFAULT expression", failure.location);
+  }
+}
+
 ExprPtr ConvertToTarget(ExprPtr value, const RowExprTarget& target) {
   const int location = value->location;
   auto converted = sql::CoerceForColumn(std::move(value), target.type, target.column);
@@ -94,7 +107,7 @@ sql::SqlResult<ExprPtr> BindRowExpr(const parser::Expr& expr, const RowExprTarge
     Binder binder(options);
     Scope scope(nullptr);
     if (target.table != nullptr) ExposeTableColumns(binder, *target.table, &scope);
-    ExprPtr value = binder.BindExpr(expr, &scope, ClauseOfUse(target.use));
+    ExprPtr value = BindForUse(binder, expr, &scope, target.use);
     sql::Visit(*value, [](const sql::Expr& node) {
       if (node.kind != sql::ExprKind::kParam) return true;
       Fail("42P02", "there is no parameter $" + std::to_string(node.slot + 1), node.location);

@@ -341,7 +341,7 @@ Status Ddl::Put(TableDescriptor* table) {
 
 Status Ddl::Remove(const TableDescriptor& table) {
   RETURN_IF_ERROR(txn_->Delete(TableKey(table.id), AccessKind::kUpdate));
-  RETURN_IF_ERROR(txn_->Delete(StatisticsKey(table.id), AccessKind::kWriteUnchecked));
+  RETURN_IF_ERROR(RemoveStatistics(table.id));
   for (const IndexId index : StoredIndexes(&table)) RETURN_IF_ERROR(NoteDropped(table.id, index));
   return MoveNames(NamesOf(&table), {});
 }
@@ -350,6 +350,10 @@ Status Ddl::PutStatistics(TableId table, ByteView statistics) {
   // The READ keeps the row from outliving its table. The last writer wins otherwise.
   RETURN_IF_ERROR(txn_->AddRead(TableKey(table)));
   return txn_->Put(StatisticsKey(table), statistics, AccessKind::kWriteUnchecked);
+}
+
+Status Ddl::RemoveStatistics(TableId table) {
+  return txn_->Delete(StatisticsKey(table), AccessKind::kWriteUnchecked);
 }
 
 Status Ddl::Put(SequenceDescriptor* sequence) {

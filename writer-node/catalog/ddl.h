@@ -43,6 +43,7 @@ class Ddl {
   Status ResetSequence(SequenceDescriptor* sequence, const Catalog::SequenceState& state);
   // Stores planner statistics. Does not conflict with DML on the table.
   Status PutStatistics(TableId table, ByteView statistics);
+  Status RemoveStatistics(TableId table);
 
   // Holds KEY SHARE on the type, relation, sequence or collation with that OID, if it is stored.
   Status PinObject(const CatalogSnapshot& catalog, Oid oid);

@@ -32,11 +32,13 @@ SqlResult<sql::ExprPtr> InitialValue(Context& c, const TableDescriptor& table,
 SqlStatus FillNewColumn(Context& c, const TableDescriptor& old, TableDescriptor* table,
                         const std::string& name) {
   SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column, RequireColumn(table, name));
-  SQL_ASSIGN_OR_RETURN(const sql::ExprPtr initial, InitialValue(c, *table, *column));
+  SQL_ASSIGN_OR_RETURN(sql::ExprPtr initial, InitialValue(c, *table, *column));
   // A domain's constraints may refuse the value, which is an error only if there are rows.
   const bool domain = sql::BaseType(column->type()).oid != column->type_oid;
   if (domain || sql::IsVolatile(*initial) || !column->generated_sql.empty()) {
-    return RewriteTable(c, old, table, column->id, initial.get());
+    NewValues values;
+    values[column->id] = std::move(initial);
+    return RewriteTable(c, old, table, values);
   }
   SQL_ASSIGN_OR_RETURN(const sql::Datum value, sql::Eval(*initial, *c.eval(), nullptr));
   if (value.is_null()) return column->not_null ? ValidateNotNull(c, *table, *column) : SqlStatus();
@@ -54,6 +56,13 @@ SqlStatus NotAnIdentity(const TableDescriptor& table, const std::string& column)
 
 SqlStatus CheckRowTypeIsNotStored(const Context& c, const TableDescriptor& table) {
   for (const auto& [id, user] : c.catalog().tables()) {
+    for (const IndexDescriptor& index : user->secondary) {
+      for (const IndexColumn& key : index.columns) {
+        if (key.link == nullptr || !ContainsType(*key.link, table.RowTypeOid())) continue;
+        return {"0A000", "cannot alter type " + Quoted(table.name) + " because index " +
+                             Quoted(index.name) + " uses it"};
+      }
+    }
     for (const ColumnDescriptor& column : user->columns) {
       if (column.link == nullptr || !user->has_storage()) continue;
       if (!ContainsType(*column.link, table.RowTypeOid())) continue;

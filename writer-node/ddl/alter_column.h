@@ -2,6 +2,8 @@
 // stores.
 #pragma once
 
+#include <vector>
+
 #include "writer-node/ddl/context.h"
 
 namespace borealis::ddl {
@@ -10,7 +12,6 @@ using AlterFunction = SqlStatus(Context& c, TableDescriptor* table,
                                 const parser::AlterCommand& command);
 
 AlterFunction AddColumn;
-AlterFunction AlterColumnType;
 AlterFunction SetColumnDefault;  // also DROP DEFAULT
 AlterFunction SetColumnNotNull;  // also DROP NOT NULL
 AlterFunction AddIdentity;
@@ -20,7 +21,13 @@ AlterFunction DropExpression;
 AlterFunction SetStatistics;
 AlterFunction SetStorage;
 
-// Fails with 0A000 if a stored column holds rows of the relation: they are stored by position.
+// Runs all ALTER COLUMN ... TYPE commands of a statement in one pass over the rows, and stores the
+// table. Their USING expressions read `original`, the table as it was before the statement.
+SqlStatus AlterColumnTypes(Context& c, const TableDescriptor& original,
+                           const std::vector<const parser::AlterCommand*>& commands);
+
+// Fails with 0A000 if an index or a stored column holds rows of the relation: they are stored by
+// position.
 SqlStatus CheckRowTypeIsNotStored(const Context& c, const TableDescriptor& table);
 
 }  // namespace borealis::ddl

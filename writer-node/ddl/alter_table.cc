@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "writer-node/catalog/sql_types.h"
 #include "writer-node/ddl/alter_column.h"
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/drop.h"
@@ -118,12 +119,34 @@ Persistence PersistenceOf(const AlterCommand& command) {
                                                    : Persistence::kUnlogged;
 }
 
+// A permanent table cannot reference an unlogged one.
+SqlStatus CheckReferencesStayLogged(const Context& c, const TableDescriptor& table) {
+  const bool logged = table.persistence == Persistence::kPermanent;
+  std::vector<TableId> others;
+  if (logged) {
+    for (const ConstraintDescriptor& key : table.constraints) others.push_back(key.ref_table);
+  } else {
+    for (const auto& inbound : c.catalog().ForeignKeysTo(table.id))
+      others.push_back(inbound.child->id);
+  }
+  for (const TableId id : others) {
+    const TablePtr other = c.catalog().FindTable(id);
+    if (other == nullptr || id == table.id || other->persistence == table.persistence) continue;
+    return {"42P16", "could not change table " + Quoted(table.name) +
+                         (logged ? " to logged because it references unlogged table "
+                                 : " to unlogged because it references logged table ") +
+                         Quoted(other->name)};
+  }
+  return {};
+}
+
 SqlStatus SetLogged(Context& c, TableDescriptor* table, const AlterCommand& command) {
   if (table->persistence == Persistence::kTemporary) {
     return {"42P16", "cannot change logged status of table " + Quoted(table->name) +
                          " because it is temporary"};
   }
   table->persistence = PersistenceOf(command);
+  SQL_RETURN_IF_ERROR(CheckReferencesStayLogged(c, *table));
   for (const catalog::SequencePtr& owned : c.catalog().SequencesOwnedBy(table->id)) {
     SequenceDescriptor sequence = *owned;
     sequence.persistence = table->persistence;
@@ -152,7 +175,7 @@ struct CommandRule {
   const char* name;
   std::string_view kinds;  // the values of RelationKind that it applies to
   int pass;                // commands run by ascending pass, as in PostgreSQL
-  AlterFunction* run;      // null: there is nothing to do
+  AlterFunction* run;      // null: there is nothing to do for it alone
 };
 
 constexpr CommandRule kCommandRules[] = {
@@ -162,7 +185,7 @@ constexpr CommandRule kCommandRules[] = {
     {AlterAction::kDropNotNull, "ALTER COLUMN ... DROP NOT NULL", "r", 0, SetColumnNotNull},
     {AlterAction::kDropIdentity, "ALTER COLUMN ... DROP IDENTITY", "r", 0, DropIdentity},
     {AlterAction::kDropExpression, "ALTER COLUMN ... DROP EXPRESSION", "r", 0, DropExpression},
-    {AlterAction::kAlterType, "ALTER COLUMN ... SET DATA TYPE", "rc", 1, AlterColumnType},
+    {AlterAction::kAlterType, "ALTER COLUMN ... SET DATA TYPE", "rc", 1, nullptr},
     {AlterAction::kAddColumn, "ADD COLUMN", "rc", 2, AddColumn},
     {AlterAction::kSetNotNull, "ALTER COLUMN ... SET NOT NULL", "r", 3, SetColumnNotNull},
     {AlterAction::kAddConstraint, "ADD CONSTRAINT", "r", 4, AddTableConstraint},
@@ -238,6 +261,29 @@ SqlStatus AlterIndexRelation(Context& c, const Relation& relation, const AlterCo
   return c.Put(&table);
 }
 
+// A new or changed column deepens every type that contains the table's row type.
+SqlStatus CheckNestingOfAllTypes(const Context& c) {
+  for (const auto& [id, table] : c.catalog().tables()) {
+    for (const ColumnDescriptor& column : table->columns) {
+      if (column.link != nullptr) SQL_RETURN_IF_ERROR(CheckNesting(*column.link));
+    }
+  }
+  for (const auto& [oid, type] : c.catalog().types()) {
+    const std::optional<sql::Type> base = catalog::FindSqlType(c.catalog(), type->base_type_oid);
+    if (base) SQL_RETURN_IF_ERROR(CheckNesting(*base));
+  }
+  return {};
+}
+
+// Checks that after a command which gave a column a user-defined type.
+SqlStatus CheckNestingAfter(const Context& c, const Relation& relation,
+                            const AlterCommand& command) {
+  if (command.column.name.empty()) return {};
+  const ColumnDescriptor* column =
+      c.catalog().FindTable(relation.table->id)->FindColumn(command.column.name);
+  return column != nullptr && column->link != nullptr ? CheckNestingOfAllTypes(c) : SqlStatus();
+}
+
 SqlStatus RunCommand(Context& c, const Relation& relation, const AlterCommand& command) {
   if (relation.sequence != nullptr) return AlterSequenceRelation(c, relation, command);
   if (relation.index) return AlterIndexRelation(c, relation, command);
@@ -265,8 +311,17 @@ SqlStatus AlterTable(Context& c, const parser::AlterTableStmt& statement) {
   commands.reserve(statement.commands.size());
   for (const AlterCommand& command : statement.commands) commands.push_back(&command);
   std::ranges::stable_sort(commands, {}, PassOf);
-  for (const AlterCommand* command : commands)
+  std::vector<const AlterCommand*> retypes = commands;
+  std::erase_if(retypes, [](const AlterCommand* command) {
+    return command->action != AlterAction::kAlterType;
+  });
+  for (const AlterCommand* command : commands) {
     SQL_RETURN_IF_ERROR(RunCommand(c, relation, *command));
+    if (!retypes.empty() && command == retypes.front()) {
+      SQL_RETURN_IF_ERROR(AlterColumnTypes(c, *relation.table, retypes));
+    }
+    SQL_RETURN_IF_ERROR(CheckNestingAfter(c, relation, *command));
+  }
   return {};
 }
 

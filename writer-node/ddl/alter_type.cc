@@ -1,5 +1,6 @@
 // Runs ALTER TABLE ... ALTER COLUMN ... TYPE.
 #include <algorithm>
+#include <set>
 
 #include "common/sql/collation.h"
 #include "common/sql/io.h"
@@ -112,10 +113,9 @@ SqlStatus RecheckConstraints(Context& c, const TableDescriptor& table,
   return {};
 }
 
-}  // namespace
-
-SqlStatus AlterColumnType(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
-  const TableDescriptor old = *table;
+// Gives one column its new type. Returns the conversion of its values; null if they stay as stored.
+SqlResult<sql::ExprPtr> RetypeColumn(Context& c, const TableDescriptor& original,
+                                     TableDescriptor* table, const parser::AlterCommand& command) {
   SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column, RequireColumn(table, command.name));
   auto resolved = ResolveColumnType(c, command.column);
   if (!resolved.ok()) return c.At(-1, resolved.status());
@@ -124,27 +124,54 @@ SqlStatus AlterColumnType(Context& c, TableDescriptor* table, const parser::Alte
   if (column->identity != 0) SQL_RETURN_IF_ERROR(CheckIdentityType(type.oid));
   sql::ExprPtr conversion;
   if (table->has_storage()) {
-    SQL_ASSIGN_OR_RETURN(conversion, BindConversion(c, old, command, type));
+    SQL_ASSIGN_OR_RETURN(conversion, BindConversion(c, original, command, type));
   }
-  SQL_RETURN_IF_ERROR(CheckNotReadByOthers(c, old, *column));
+  SQL_RETURN_IF_ERROR(CheckNotReadByOthers(c, *table, *column));
   const sql::Type before = column->type();
   SetColumnType(type, column);
   column->storage = 0;
-  if (conversion == nullptr) return {};
   SQL_RETURN_IF_ERROR(RebindColumnExpressions(c, *table, *column));
   if (column->identity != 0) {
     SQL_RETURN_IF_ERROR(
         ChangeSequence(c, *c.catalog().FindSequence(column->sequence), {}, type.oid));
   }
-  if (table->has_primary_key()) SQL_RETURN_IF_ERROR(ResolveIndexTypes(c, *table, &table->primary));
-  for (IndexDescriptor& index : table->secondary) {
-    if (IndexUsesColumn(index, *column)) SQL_RETURN_IF_ERROR(ResolveIndexTypes(c, *table, &index));
+  if (conversion != nullptr && IsWidening(before, type) &&
+      IsPlainColumn(*conversion, original.ColumnPosition(column->id), before)) {
+    conversion.reset();
   }
-  const bool rewrite = !IsWidening(before, type) ||
-                       !IsPlainColumn(*conversion, old.ColumnPosition(column->id), before);
-  if (rewrite) SQL_RETURN_IF_ERROR(RewriteTable(c, old, table, column->id, conversion.get()));
-  SQL_RETURN_IF_ERROR(c.Put(table));
-  return RecheckConstraints(c, *table, *column, rewrite);
+  return conversion;
+}
+
+}  // namespace
+
+SqlStatus AlterColumnTypes(Context& c, const TableDescriptor& original,
+                           const std::vector<const parser::AlterCommand*>& commands) {
+  SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(original.id));
+  std::set<ColumnId> retyped;
+  NewValues conversions;
+  for (const parser::AlterCommand* command : commands) {
+    SQL_ASSIGN_OR_RETURN(sql::ExprPtr conversion, RetypeColumn(c, original, &table, *command));
+    const ColumnId id = table.FindColumn(command->name)->id;
+    if (!retyped.insert(id).second) {
+      return {"0A000", "cannot alter type of column " + Quoted(command->name) + " twice"};
+    }
+    if (conversion != nullptr) conversions[id] = std::move(conversion);
+  }
+  if (table.has_primary_key()) SQL_RETURN_IF_ERROR(ResolveIndexTypes(c, table, &table.primary));
+  for (IndexDescriptor& index : table.secondary)
+    SQL_RETURN_IF_ERROR(ResolveIndexTypes(c, table, &index));
+  if (!conversions.empty()) {
+    // The commands before these only drop things, so the original rows still hold all values.
+    SQL_RETURN_IF_ERROR(RewriteTable(c, original, &table, conversions));
+    // Statistics hold values of the old types.
+    SQL_RETURN_IF_ERROR(c.Translate(c.store().RemoveStatistics(table.id)));
+  }
+  SQL_RETURN_IF_ERROR(c.Put(&table));
+  for (const ColumnId id : retyped) {
+    SQL_RETURN_IF_ERROR(
+        RecheckConstraints(c, table, *table.FindColumn(id), conversions.contains(id)));
+  }
+  return {};
 }
 
 }  // namespace borealis::ddl

@@ -1,6 +1,7 @@
 #include "writer-node/ddl/columns.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 
 #include "common/sql/collation.h"
@@ -16,6 +17,8 @@ using parser::ConstraintDef;
 using parser::ConstraintKind;
 
 constexpr size_t kColumnsMax = 1600;
+// Twice this, which one ALTER can reach before it is refused, is within what a snapshot can build.
+constexpr int kNestingMax = 40;
 
 // Returns int4 for serial, and so on; 0 for any other type.
 sql::TypeOid SerialType(const parser::TypeName& type) {
@@ -66,16 +69,35 @@ SqlStatus MakeSerial(Context& c, const TableDescriptor& table, ColumnDescriptor*
   return {};
 }
 
+// Returns how deeply user-defined types are nested in `type`, and enters each of them in `seen`,
+// so that one which occurs often is visited once.
+int MeasureNesting(const sql::Type& type, std::map<Oid, int>* seen) {
+  if (type.definition == nullptr) return 0;
+  if (const auto known = seen->find(type.oid); known != seen->end()) return known->second;
+  int inner = 0;
+  if (type.definition->is_domain()) {
+    inner = MeasureNesting(type.definition->base, seen);
+  } else if (type.definition->element != 0) {
+    inner = MeasureNesting(sql::ElementType(type), seen);
+  }
+  for (const sql::RecordField& field : type.definition->fields) {
+    inner = std::max(inner, MeasureNesting(field.type, seen));
+  }
+  return (*seen)[type.oid] = inner + 1;
+}
+
 }  // namespace
 
 bool ContainsType(const sql::Type& type, Oid oid) {
-  if (type.oid == oid) return true;
-  if (type.definition == nullptr) return false;
-  if (type.definition->is_domain()) return ContainsType(type.definition->base, oid);
-  if (type.definition->element != 0) return ContainsType(sql::ElementType(type), oid);
-  return std::ranges::any_of(type.definition->fields, [&](const sql::RecordField& field) {
-    return ContainsType(field.type, oid);
-  });
+  std::map<Oid, int> seen;
+  MeasureNesting(type, &seen);
+  return seen.contains(oid);
+}
+
+SqlStatus CheckNesting(const sql::Type& type) {
+  std::map<Oid, int> seen;
+  if (MeasureNesting(type, &seen) <= kNestingMax) return {};
+  return {"54001", "types can be nested at most " + std::to_string(kNestingMax) + " deep"};
 }
 
 SqlResult<sql::Type> ResolveColumnType(Context& c, const parser::ColumnDef& definition) {
@@ -105,7 +127,14 @@ SqlStatus CheckColumnType(const TableDescriptor& table, const std::string& colum
   if (table.oid != 0 && ContainsType(type, table.RowTypeOid())) {
     return {"42P16", "composite type " + table.name + " cannot be made a member of itself"};
   }
-  return {};
+  // It would be gone at the end of the session.
+  const auto temporary = [&](const auto& used) {
+    return used != nullptr && used->schema.starts_with("pg_temp_") && used->schema != table.schema;
+  };
+  if (temporary(type.definition) || temporary(type.collation)) {
+    return sql::FeatureNotSupported("a temporary type or collation in a permanent object");
+  }
+  return CheckNesting(type);
 }
 
 SqlResult<ColumnDescriptor*> AppendColumn(TableDescriptor* table, const std::string& name,

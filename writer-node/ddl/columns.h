@@ -31,7 +31,10 @@ SqlResult<ColumnDescriptor*> RequireColumn(TableDescriptor* table, const std::st
 // Returns `column "c" of relation "t"`.
 std::string ColumnOfRelation(const TableDescriptor& table, const std::string& column);
 
-// Returns whether values of `type` contain values of the type with that OID, or are such.
+// Returns whether values of `type` contain values of the user-defined type with that OID, or are
+// such.
 bool ContainsType(const sql::Type& type, Oid oid);
+// Fails with 54001 if types are nested too deeply in this one.
+SqlStatus CheckNesting(const sql::Type& type);
 
 }  // namespace borealis::ddl

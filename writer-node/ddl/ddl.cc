@@ -144,15 +144,14 @@ SqlStatus RunOnCommitActions(Host& host) {
     if (table->on_commit == catalog::OnCommit::kDrop)
       to_drop.push_back({Object::Kind::kRelation, table->oid});
     if (table->on_commit != catalog::OnCommit::kDeleteRows) continue;
-    SQL_ASSIGN_OR_RETURN(const bool has_rows, HasRows(c, *table));
-    if (!has_rows) continue;
     for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(table->id)) {
       if (inbound.child->on_commit != catalog::OnCommit::kPreserveRows) continue;
       return SqlStatus("0A000", "unsupported ON COMMIT and foreign key combination")
           .WithDetail("Table " + Quoted(inbound.child->name) + " references " +
                       Quoted(table->name) + ", but they do not have the same ON COMMIT setting.");
     }
-    SQL_RETURN_IF_ERROR(EmptyTable(c, table->id));
+    SQL_ASSIGN_OR_RETURN(const bool has_rows, HasRows(c, *table));
+    if (has_rows) SQL_RETURN_IF_ERROR(EmptyTable(c, table->id));
   }
   return DropObjects(c, to_drop, true, true);
 }

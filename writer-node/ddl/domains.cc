@@ -176,9 +176,13 @@ SqlStatus CreateDomain(Context& c, const parser::CreateDomainStmt& statement) {
                        NewType(c, statement.name, catalog::TypeKind::kDomain));
   const auto base = ResolveColumnType(c, statement.definition);
   if (!base.ok()) return c.At(-1, base.status());
-  if (!CheckColumnType(TableDescriptor(), domain.name, *base).ok()) {
+  TableDescriptor holder;
+  holder.schema = domain.schema;
+  SqlStatus usable = CheckColumnType(holder, domain.name, *base);
+  if (usable.sqlstate() == "42P16") {
     return {"42804", Quoted(sql::TypeName(*base)) + " is not a valid base type for a domain"};
   }
+  if (!usable.ok()) return usable;
   domain.base_type_oid = base->oid;
   domain.base_typmod = base->typmod;
   if (base->collation != nullptr) domain.collation = base->collation->oid;

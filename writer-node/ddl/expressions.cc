@@ -44,7 +44,7 @@ std::string QualifyNames(const Context& c, const std::string& text) {
 SqlStatus PinNamedObjects(Context& c, const std::string& text) {
   std::vector<Oid> named;
   RewriteReferences(text, [&](const Reference* r) {
-    const std::string schema = r->schema.empty() ? "public" : r->schema;
+    const std::string schema = r->ResolvedSchema();
     const auto note = [&](const auto& found) {
       if (found != nullptr && r->kind != Reference::Kind::kColumn) named.push_back(found->oid);
     };
@@ -175,8 +175,12 @@ bool ReadsColumn(const std::string& text, const std::string& column) {
 
 bool RewriteExpressions(TableDescriptor* table, const std::function<void(Reference*)>& visit) {
   bool changed = false;
+  // A default reads no column. What looks like one is a word of "timestamp with time zone".
+  const auto visit_default = [&](Reference* r) {
+    if (r->kind != Reference::Kind::kColumn) visit(r);
+  };
   for (ColumnDescriptor& column : table->columns) {
-    changed |= RewriteText(&column.default_sql, visit);
+    changed |= RewriteText(&column.default_sql, visit_default);
     changed |= RewriteText(&column.generated_sql, visit);
   }
   for (ConstraintDescriptor& constraint : table->constraints) {

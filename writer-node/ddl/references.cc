@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/sql/io.h"
+#include "common/sql/types.h"
 
 namespace borealis::ddl {
 namespace {
@@ -65,6 +66,16 @@ std::vector<Token> Tokenize(std::string_view text) {
     tokens.push_back(std::move(token));
   }
   return tokens;
+}
+
+// Returns whether the name of a built-in type is, or begins with, this word.
+bool IsBuiltinTypeWord(std::string_view word) {
+  return sql::FindType(word) != nullptr || word == "character" || word == "double";
+}
+
+// Returns whether an unqualified name is sure to find the object; pg_catalog is searched first.
+bool NeedsNoSchema(const std::string& schema, const std::string& name) {
+  return schema == "public" && !IsBuiltinTypeWord(name) && !name.starts_with("pg_");
 }
 
 // Walks the tokens of one expression.
@@ -167,14 +178,19 @@ class Rewriter {
 
 }  // namespace
 
+std::string Reference::ResolvedSchema() const {
+  if (!schema.empty()) return schema;
+  return kind == Kind::kType && IsBuiltinTypeWord(name) ? "pg_catalog" : "public";
+}
+
 bool Reference::Names(Kind object_kind, std::string_view object_schema,
                       std::string_view object) const {
   if (kind != object_kind || name != object) return false;
-  return kind == Kind::kColumn || (schema.empty() ? "public" : schema) == object_schema;
+  return kind == Kind::kColumn || ResolvedSchema() == object_schema;
 }
 
 void Reference::Set(const std::string& object_schema, const std::string& object) {
-  schema = object_schema == "public" ? "" : object_schema;
+  schema = NeedsNoSchema(object_schema, object) ? "" : object_schema;
   name = object;
 }
 
@@ -193,7 +209,7 @@ bool HasReference(std::string_view text, Reference::Kind kind, std::string_view 
 }
 
 std::string StoredName(const std::string& schema, const std::string& name) {
-  return (schema == "public" ? "" : sql::QuoteIdentifier(schema) + ".") +
+  return (NeedsNoSchema(schema, name) ? "" : sql::QuoteIdentifier(schema) + ".") +
          sql::QuoteIdentifier(name);
 }
 

@@ -20,7 +20,9 @@ struct Reference {
   // Of a type: the string constant that is cast to it, if there is one.
   std::optional<std::string> literal;
 
-  // Returns whether it names that object, when bound as stored expressions are.
+  // Returns the schema in which the name is found, when bound as stored expressions are.
+  std::string ResolvedSchema() const;
+  // Returns whether it names that object.
   bool Names(Kind object_kind, std::string_view object_schema, std::string_view object) const;
   // Makes it name that object.
   void Set(const std::string& object_schema, const std::string& object);

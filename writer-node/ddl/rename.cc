@@ -34,7 +34,7 @@ class Mover {
 
   SqlStatus Finish() {
     return RewriteAllExpressions(c_, [this](Reference* r) {
-      const auto move = moves_.find({r->kind, r->schema.empty() ? "public" : r->schema, r->name});
+      const auto move = moves_.find({r->kind, r->ResolvedSchema(), r->name});
       if (move != moves_.end()) r->Set(move->second.first, move->second.second);
     });
   }

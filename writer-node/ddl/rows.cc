@@ -262,7 +262,7 @@ SqlStatus RowLoader::Finish() {
 }
 
 SqlStatus RewriteTable(Context& c, const TableDescriptor& old, TableDescriptor* table,
-                       ColumnId changed, const sql::Expr* value) {
+                       const NewValues& values) {
   SQL_RETURN_IF_ERROR(RenumberIndexes(c, table));
   std::vector<int> sources;
   for (ColumnDescriptor& column : table->columns) {
@@ -274,8 +274,8 @@ SqlStatus RewriteTable(Context& c, const TableDescriptor& old, TableDescriptor* 
   SQL_RETURN_IF_ERROR(ForEachRow(c, old, [&](const sql::Row& before) -> SqlStatus {
     sql::Row row(sources.size());
     for (size_t i = 0; i < row.size(); ++i) {
-      if (table->columns[i].id == changed) {
-        SQL_ASSIGN_OR_RETURN(row[i], sql::Eval(*value, *c.eval(), before));
+      if (const auto value = values.find(table->columns[i].id); value != values.end()) {
+        SQL_ASSIGN_OR_RETURN(row[i], sql::Eval(*value->second, *c.eval(), before));
       } else if (sources[i] >= 0) {
         row[i] = before[static_cast<size_t>(sources[i])];
       }

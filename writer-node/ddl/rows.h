@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -47,10 +48,12 @@ class RowLoader {
   const catalog::TableCodec codec_;
 };
 
-// Copies the rows of `old` into new indexes of `table`, which the caller stores. Columns are
-// matched by id, except that `changed` gets the result of `value`, an expression over the old row.
+// The new values of columns, as expressions over the old row.
+using NewValues = std::map<ColumnId, sql::ExprPtr>;
+// Copies the rows of `old` into new indexes of `table`, which the caller stores. Columns that are
+// not in `values` are matched by id.
 SqlStatus RewriteTable(Context& c, const TableDescriptor& old, TableDescriptor* table,
-                       ColumnId changed = ColumnId(), const sql::Expr* value = nullptr);
+                       const NewValues& values = {});
 
 // Adds the schema, table and, unless it is empty, constraint to an error.
 SqlStatus AboutTable(SqlStatus error, const TableDescriptor& table, const std::string& constraint);

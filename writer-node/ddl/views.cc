@@ -35,6 +35,17 @@ SqlStatus AppendQueryColumns(const std::vector<QueryColumn>& columns,
   return {};
 }
 
+// Returns the text before the CREATE of the statement that has a name at `location`.
+std::string_view TextBeforeCreate(std::string_view text, size_t location) {
+  std::string words(text.substr(0, location));
+  for (char& c : words) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    if ((c >= '\t' && c <= '\r') || c == ')' || c == '/') c = ' ';
+  }
+  const size_t before = words.rfind(" create ");
+  return before == std::string::npos ? text : text.substr(0, before + 1);
+}
+
 bool ReadsTemporary(const catalog::CatalogSnapshot& catalog, const catalog::ViewDefinition& view) {
   const auto temporary = [](const auto& found) {
     return found != nullptr && found->persistence == Persistence::kTemporary;
@@ -103,8 +114,13 @@ SqlStatus CheckConcurrentRefresh(const TableDescriptor& view, bool with_data) {
 
 SqlStatus CreateView(Context& c, const parser::CreateViewStmt& statement) {
   parser::RelationName name = statement.name;
+  binder::BindOptions options = c.options();
+  if (statement.next_element_location >= 0) {
+    options.text =
+        TextBeforeCreate(options.text, static_cast<size_t>(statement.next_element_location));
+  }
   SQL_ASSIGN_OR_RETURN(binder::BoundView bound,
-                       binder::BindViewDefinition(*statement.query, name.location, c.options()));
+                       binder::BindViewDefinition(*statement.query, name.location, options));
   const std::vector<QueryColumn> columns = ColumnsOfView(bound);
   if (statement.columns.size() > columns.size()) {
     return {"42601", "CREATE VIEW specifies more column names than columns"};
@@ -177,7 +193,7 @@ SqlStatus CreateTableAs(Context& c, const parser::CreateTableAsStmt& statement, 
 SqlStatus RefreshView(Context& c, const parser::RefreshViewStmt& statement) {
   SQL_ASSIGN_OR_RETURN(const Relation relation, c.OpenRelation(statement.name, false));
   if (relation.kind() != ObjectKind::kMaterializedView) {
-    return {"0A000", Quoted(relation.name()) + " is not a materialized view"};
+    return WrongKind(relation.name(), ObjectKind::kMaterializedView);
   }
   SQL_ASSIGN_OR_RETURN(TableDescriptor view, c.Edit(relation.table->id));
   if (statement.concurrently)

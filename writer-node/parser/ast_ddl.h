@@ -237,7 +237,8 @@ struct CreateViewStmt final : Statement {
   std::vector<std::string> columns;
   SelectPtr query;
   bool replace = false;
-  std::vector<Option> options;  // with check_option
+  int next_element_location = -1;  // within CREATE SCHEMA: that of a name in the next element
+  std::vector<Option> options;     // with check_option
 };
 
 // CREATE TABLE AS, SELECT INTO and CREATE MATERIALIZED VIEW.

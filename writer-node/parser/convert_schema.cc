@@ -23,21 +23,26 @@ StatementPtr ConvertCreateSchema(Converter& c, const ::CreateSchemaStmt* node) {
   out->owner = ConvertOwner(node->authrole);
   out->name = node->schemaname != nullptr ? node->schemaname : out->owner;
   out->if_not_exists = node->if_not_exists;
+  ForEach<::Node>(node->schemaElts, [&](const ::Node* raw) {
+    StatementPtr element = c.Convert(raw);
+    const RelationName* name = ElementName(element.get());
+    if (!name->schema.empty() && name->schema != out->name) {
+      Fail("42P15", "CREATE specifies a schema (" + name->schema +
+                        ") different from the one being created (" + out->name + ")");
+    }
+    if (name->temporary) Fail("42P16", "cannot create temporary relation in non-temporary schema");
+    if (!out->elements.empty() && out->elements.back()->kind == StatementKind::kCreateView) {
+      static_cast<CreateViewStmt&>(*out->elements.back()).next_element_location = name->location;
+    }
+    out->elements.push_back(std::move(element));
+  });
   // The elements run in this order, so that each finds what it refers to.
-  for (const StatementKind kind : {StatementKind::kCreateSequence, StatementKind::kCreateTable,
-                                   StatementKind::kCreateView, StatementKind::kCreateIndex}) {
-    ForEach<::Node>(node->schemaElts, [&](const ::Node* raw) {
-      StatementPtr element = c.Convert(raw);
-      const RelationName* name = ElementName(element.get());
-      if (!name->schema.empty() && name->schema != out->name) {
-        Fail("42P15", "CREATE specifies a schema (" + name->schema +
-                          ") different from the one being created (" + out->name + ")");
-      }
-      if (name->temporary)
-        Fail("42P16", "cannot create temporary relation in non-temporary schema");
-      if (element->kind == kind) out->elements.push_back(std::move(element));
-    });
-  }
+  static constexpr StatementKind kOrder[] = {
+      StatementKind::kCreateSequence, StatementKind::kCreateTable, StatementKind::kCreateView,
+      StatementKind::kCreateIndex};
+  std::ranges::stable_sort(out->elements, {}, [](const StatementPtr& element) {
+    return std::ranges::find(kOrder, element->kind) - std::begin(kOrder);
+  });
   return out;
 }
 
