@@ -76,6 +76,8 @@ CREATE VIEW shop.spending AS
     WHERE c.mood <> 'sad' AND c.status = 'new'
     GROUP BY c.email HAVING count(*) > 0;
 CREATE VIEW big_spenders AS SELECT * FROM shop.spending WHERE total > 10 ORDER BY email LIMIT 10;
+-- This one is valid only once the table has its primary key.
+CREATE VIEW by_key AS SELECT id, email, count(*) FROM shop.customer GROUP BY id;
 CREATE MATERIALIZED VIEW order_sizes AS SELECT quantity, count(*) AS n FROM orders GROUP BY 1;
 CREATE UNIQUE INDEX order_sizes_key ON order_sizes (quantity);
 COMMENT ON VIEW big_spenders IS 'Worth a letter';
@@ -84,5 +86,6 @@ GRANT USAGE ON SCHEMA shop TO :reader;
 GRANT SELECT, INSERT ON orders TO :reader WITH GRANT OPTION;
 GRANT SELECT (email), UPDATE (name) ON shop.customer TO :reader;
 GRANT SELECT ON big_spenders TO PUBLIC;
+REVOKE USAGE ON TYPE pair FROM PUBLIC;
 GRANT USAGE ON SEQUENCE z_ticket TO :reader;
 ALTER DEFAULT PRIVILEGES FOR ROLE :owner IN SCHEMA shop GRANT SELECT ON TABLES TO :reader;

@@ -49,6 +49,7 @@ sql::SqlResult<BoundTree> BindTree(const catalog::SnapshotPtr& catalog, std::str
   bound.source = tree.substr(close + 1);
   if (bound.form == TreeForm::kList) bound.source = "ROW(" + bound.source + ")";
   SQL_ASSIGN_OR_RETURN(const parser::ExprPtr parsed, parser::ParseExpression(bound.source));
+  bound.source.insert(0, "SELECT ");  // locations count from the statement that the parser made
   BindOptions options;
   options.catalog = catalog;
   return Guard<BoundTree>(options, [&] {

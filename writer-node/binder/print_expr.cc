@@ -190,7 +190,9 @@ void ExprPrinter::PrintCast(const sql::Expr& cast, bool show_implicit) {
     PrintOperand(*arg, cast, false);
     Close();
   }
-  out_ += "::" + TypeText(cast.type);
+  // A domain's value keeps its typmod when it is taken as the base type, but no cast asks for that.
+  const bool fits = cast.explicit_cast || cast.kind == ExprKind::kTypmod;
+  out_ += "::" + TypeText(sql::Type{cast.type.oid, fits ? cast.type.typmod : -1});
 }
 
 void ExprPrinter::PrintValueFunction(const sql::Expr& e) {
@@ -301,7 +303,7 @@ void ExprPrinter::PrintInList(const sql::Expr& list) {
       Open();
       PrintOperand(left, list);
       out_ += op;
-      PrintOperand(*item, list);
+      PrintOperand(*item, list, ReadsColumns(*item));
       Close();
     }
     return Close();
@@ -309,7 +311,7 @@ void ExprPrinter::PrintInList(const sql::Expr& list) {
   PrintOperand(left, list);
   out_ += op + (list.negated ? "ALL (" : "ANY (");
   // The array has the type of the left side, and is converted as a whole.
-  const bool varying = WithoutImplicitCasts(left).type.oid == sql::oid::kVarchar &&
+  const bool varying = sql::BaseType(WithoutImplicitCasts(left).type).oid == sql::oid::kVarchar &&
                        std::ranges::all_of(items, [](const sql::ExprPtr& item) {
                          return WithoutImplicitCasts(*item).kind == ExprKind::kConst;
                        });

@@ -61,7 +61,7 @@ void QueryPrinter::PrintListItem(bool first, const std::function<void()>& print)
   out_ += item;
 }
 
-void QueryPrinter::PrintQuery(const parser::SelectStmt& select, Scope* outer,
+void QueryPrinter::PrintQuery(const parser::SelectStmt& select, Scope* outer, Names names,
                               std::span<const BoundColumn> outputs) {
   std::vector<BoundColumn> own;
   if (outputs.empty()) {
@@ -77,6 +77,7 @@ void QueryPrinter::PrintQuery(const parser::SelectStmt& select, Scope* outer,
   Scope scope(select.with.empty() ? outer : binder_.BindWith(select.with, outer));
   scope.query = &query;
   Scope* const enclosing = std::exchange(scope_, &scope);
+  const Names enclosing_names = std::exchange(names_, names);
   if (!select.with.empty()) PrintWith(select, *scope.parent);
   if (select.op == parser::SetOp::kNone && select.values.empty()) {
     PrintPlain(select, outputs);
@@ -96,6 +97,7 @@ void QueryPrinter::PrintQuery(const parser::SelectStmt& select, Scope* outer,
   }
   PrintTail(select);
   scope_ = enclosing;
+  names_ = enclosing_names;
   open_aliases_.resize(aliases);
   indent_ = indent;
 }
@@ -113,7 +115,8 @@ void QueryPrinter::PrintWith(const parser::SelectStmt& select, const Scope& with
     if (table.materialized != parser::Materialized::kDefault) out_ += "MATERIALIZED ";
     out_ += '(';
     Keyword("", 0, 0);
-    PrintQuery(static_cast<const parser::SelectStmt&>(*table.statement), (*with.ctes)[i].scope);
+    PrintQuery(static_cast<const parser::SelectStmt&>(*table.statement), (*with.ctes)[i].scope,
+               Names::kOwn);
     Keyword(")", 0, 0);
   }
   indent_ -= kQueryIndent;
@@ -124,7 +127,7 @@ void QueryPrinter::PrintSetOperand(const parser::SelectStmt& operand,
                                    std::span<const BoundColumn> outputs) {
   if (IsBareSetOperation(operand)) return PrintSetOperation(operand, outputs);
   if (HasOuterClauses(operand)) out_ += '(';
-  PrintQuery(operand, scope_->parent, outputs);
+  PrintQuery(operand, scope_->parent, names_, outputs);
   if (HasOuterClauses(operand)) out_ += ')';
 }
 
@@ -145,7 +148,10 @@ void QueryPrinter::PrintSetOperation(const parser::SelectStmt& select,
   const bool nest_right = IsBareSetOperation(*select.right);
   if (nest_right) out_ += '(';
   Keyword("", nest_right ? kQueryIndent : 0, 0);
+  const Names left_names = names_;
+  if (names_ == Names::kOwn) names_ = Names::kUnseen;
   PrintSetOperand(*select.right, outputs);
+  names_ = left_names;
   if (nest_right) Keyword(")", -kQueryIndent, 0);
 }
 
@@ -157,7 +163,8 @@ void QueryPrinter::PrintValues(const parser::SelectStmt& select,
     out_ += &row == select.values.data() ? "(" : ", (";
     if (row.size() != outputs.size()) throw UnprintableQuery();
     for (size_t i = 0; i < row.size(); ++i) {
-      if (outputs[i].name != "column" + std::to_string(i + 1)) throw UnprintableQuery();
+      const bool renamed = outputs[i].name != "column" + std::to_string(i + 1);
+      if (renamed && names_ == Names::kGiven) throw UnprintableQuery();
       if (i > 0) out_ += ',';
       Print(*TypedLike(BindPart(*row[i], Clause::kValues), outputs[i]), false);
     }
@@ -230,9 +237,11 @@ void QueryPrinter::PrintTargets(const std::vector<Target>& targets,
     const sql::Expr& expr = *targets[i].expr;
     PrintListItem(i == 0, [&] { Print(expr); });
     const auto column = columns_.find(expr.slot);
-    const bool named = expr.kind == sql::ExprKind::kColumn && column != columns_.end() &&
-                       column->second.name == outputs[i].name;
-    if (!named) out_ += " AS " + sql::QuoteIdentifier(outputs[i].name);
+    const std::string& name = names_ == Names::kGiven ? outputs[i].name : targets[i].name;
+    const bool implied = expr.kind == sql::ExprKind::kColumn && column != columns_.end()
+                             ? column->second.name == name
+                             : names_ == Names::kUnseen && name == "?column?";
+    if (!implied) out_ += " AS " + sql::QuoteIdentifier(name);
   }
 }
 
@@ -338,7 +347,7 @@ void QueryPrinter::PrintFrom(const parser::FromItem& item, const From& from) {
   if (item.kind == parser::FromKind::kSubquery) {
     const auto& subquery = static_cast<const parser::FromSubquery&>(item);
     out_ += subquery.lateral ? "LATERAL (" : "(";
-    PrintQuery(*subquery.select, subquery.lateral ? scope_ : scope_->parent);
+    PrintQuery(*subquery.select, subquery.lateral ? scope_ : scope_->parent, Names::kOwn);
     out_ += ')';
   } else if (item.kind == parser::FromKind::kFunction) {
     const auto& function = static_cast<const parser::FromFunction&>(item);
@@ -347,8 +356,10 @@ void QueryPrinter::PrintFrom(const parser::FromItem& item, const From& from) {
         first.function->kind != parser::ExprKind::kFunction || from.calls.size() > 1) {
       throw UnprintableQuery();
     }
-    if (function.lateral) out_ += "LATERAL ";
-    PrintComputed(static_cast<const parser::FunctionCall&>(*first.function), UINT32_MAX);
+    const auto& call = static_cast<const parser::FunctionCall&>(*first.function);
+    const auto reads_columns = [this](const auto& arg) { return sql::HasColumns(*BindPart(*arg)); };
+    if (function.lateral || std::ranges::any_of(call.args, reads_columns)) out_ += "LATERAL ";
+    PrintComputed(call, UINT32_MAX);
     if (function.ordinality) out_ += " WITH ORDINALITY";
   } else if (const catalog::TablePtr& table = from.table != nullptr ? from.table : from.view) {
     own_name = table->name;

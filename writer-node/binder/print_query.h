@@ -22,9 +22,16 @@ class QueryPrinter final : public ExprPrinter {
   QueryPrinter(sql::SessionContext* session, Binder& binder, std::string_view source, bool pretty)
       : ExprPrinter(session, source, pretty), binder_(binder) {}
 
-  // `outputs` gives the columns' names and types; empty means the query's own. Throws BindFailure
-  // and UnprintableQuery.
-  void PrintQuery(const parser::SelectStmt& select, Scope* outer,
+  // Which names a query's columns are printed with.
+  enum class Names : uint8_t {
+    kGiven,   // those of `outputs`
+    kOwn,     // those of its select list
+    kUnseen,  // the same, but nothing reads them: a column without a name gets none
+  };
+
+  // `outputs` describes the columns; empty means that the query does. Throws BindFailure and
+  // UnprintableQuery.
+  void PrintQuery(const parser::SelectStmt& select, Scope* outer, Names names,
                   std::span<const BoundColumn> outputs = {});
 
  private:
@@ -69,6 +76,7 @@ class QueryPrinter final : public ExprPrinter {
 
   Binder& binder_;
   Scope* scope_ = nullptr;  // of the query that is being printed
+  Names names_ = Names::kGiven;
   std::map<uint32_t, ColumnName> columns_;
   std::map<const From*, std::string> aliases_;
   std::vector<std::string> open_aliases_;  // of this query and those around it

@@ -103,6 +103,11 @@ void QueryPrinter::PrintColumn(const sql::Expr& column) {
 // would mean the same when printed. Nor would an operand that is evaluated once for several uses.
 bool QueryPrinter::PrintReplaced(const sql::Expr& expr) {
   if (expr.kind == sql::ExprKind::kLet && !expr.is_cast) throw UnprintableQuery();
+  // A whole row is guarded by a test of whether an outer join made it up.
+  if (expr.kind == sql::ExprKind::kCase && expr.location < 0 && expr.args.size() == 2 &&
+      expr.args[1]->kind == sql::ExprKind::kRowValue) {
+    return PrintReplaced(*expr.args[1]);
+  }
   if (!references_.contains(expr.location)) return false;
   if (expr.kind == sql::ExprKind::kConst && expr.type.oid == sql::oid::kOid)
     throw UnprintableQuery();
@@ -209,7 +214,7 @@ void QueryPrinter::PrintSubquery(const sql::Expr& subplan) {
     out_ += any && op == "=" ? " IN " : " " + op + (any ? " ANY " : " ALL ");
   }
   if (inner) out_ += '(';
-  PrintQuery(*subquery.select, scope_);
+  PrintQuery(*subquery.select, scope_, Names::kUnseen);
   out_ += inner ? "))" : ")";
 }
 

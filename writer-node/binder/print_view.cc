@@ -35,7 +35,7 @@ sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
   };
   try {
     printer.PrintQuery(static_cast<const parser::SelectStmt&>(*parsed[0].statement), nullptr,
-                       outputs);
+                       QueryPrinter::Names::kGiven, outputs);
   } catch (const UnprintableQuery&) {
     return as_written();
   } catch (const BindFailure&) {

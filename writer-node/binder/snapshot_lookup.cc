@@ -11,6 +11,7 @@
 #include "writer-node/binder/definitions.h"
 #include "writer-node/binder/guard.h"
 #include "writer-node/binder/print_view.h"
+#include "writer-node/binder/view_keys.h"
 #include "writer-node/binder/view_target.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/virtual_objects.h"
@@ -162,6 +163,13 @@ std::optional<uint32_t> ObjectPrivileges(const catalog::CatalogSnapshot& catalog
       return on(*found, catalog::AclKind::kDatabase);
   } else if (kind == ObjectClass::kType) {
     if (const auto type = catalog.FindTypeByOid(oid)) return on(*type, catalog::AclKind::kType);
+    const catalog::TablePtr table = catalog.FindTableByRowType(oid);
+    if (table != nullptr && table->kind == catalog::RelationKind::kComposite) {
+      catalog::TypeDescriptor composite;
+      composite.owner = table->owner;
+      composite.acl = table->acl;
+      return on(composite, catalog::AclKind::kType);
+    }
   }
   if (!StoredName(catalog, kind, oid) && !BuiltinName(kind, oid)) return std::nullopt;
   // What remains has no stored privileges: everybody may use and execute it.
@@ -301,8 +309,13 @@ sql::SqlResult<OptionalText> SnapshotLookup::Expression(std::string_view tree, u
 sql::SqlResult<std::vector<sql::ObjectAddress>> SnapshotLookup::References(std::string_view tree,
                                                                            uint32_t relation) {
   const catalog::SnapshotPtr catalog = snapshot_();
-  return Definitions(session_, catalog, false)
-      .References(tree, catalog->FindTableByOid(relation).get());
+  const catalog::TablePtr table = catalog->FindTableByOid(relation);
+  if (tree != catalog::kViewQueryTree) {
+    return Definitions(session_, catalog, false).References(tree, table.get());
+  }
+  // A view that no longer binds must not make pg_depend unreadable; reading the view reports it.
+  auto constraints = GroupingConstraints(catalog, *table);
+  return constraints.ok() ? std::move(*constraints) : std::vector<sql::ObjectAddress>();
 }
 
 std::optional<std::vector<int>> SnapshotLookup::WritableColumns(uint32_t relation) {

@@ -86,6 +86,7 @@ void AddConstraintDependencies(RowMaker& rows, const TableDescriptor& table,
 void AddViewDependencies(RowMaker& rows, const TableDescriptor& view) {
   const Address rule{ObjectClass::kRule, view.view.rule_oid};
   Depend(rows, rule, {ObjectClass::kRelation, view.oid}, 'i');
+  DependOnTree(rows, rule, std::string(kViewQueryTree), view.oid, 0);
   std::set<std::pair<Oid, int>> read;
   for (const ViewRelation& relation : view.view.relations) {
     const TablePtr table = rows.catalog().FindTableByOid(relation.oid);

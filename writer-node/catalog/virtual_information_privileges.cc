@@ -70,7 +70,8 @@ void UsagePrivileges(RowMaker& rows) {
     if (type->kind == TypeKind::kDomain) add(*type, AclKind::kType, "DOMAIN");
   }
   for (const auto& [id, sequence] : rows.catalog().sequences()) {
-    add(*sequence, AclKind::kSequence, "SEQUENCE");
+    // PostgreSQL does not list an owner's implicit privilege here.
+    if (sequence->acl) add(*sequence, AclKind::kSequence, "SEQUENCE");
   }
 }
 

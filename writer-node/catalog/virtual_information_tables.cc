@@ -152,7 +152,8 @@ void ColumnTypeUsage(RowMaker& rows) {
 
 void ColumnColumnUsage(RowMaker& rows) {
   ForEachStandardColumn(rows, "table_name", [&rows](const auto& table, const auto& generated) {
-    if (generated.generated_sql.empty() || rows.lookup() == nullptr) return;
+    if (generated.generated_sql.empty() || !rows.ActsAs(table.owner)) return;
+    if (rows.lookup() == nullptr) return;
     const auto references = rows.lookup()->References(DefaultTree(generated), table.oid);
     if (!references.ok()) return rows.Fail(references.status());
     for (const ColumnDescriptor& column : VisibleColumns(table)) {

@@ -112,6 +112,8 @@ enum class TreeForm : char {
   kDomainCheck = 'd',  // over VALUE, which has the type
   kList = 'l',         // expressions separated by commas
 };
+// Stands for the query of a view, whose references are the primary keys that it groups by.
+inline constexpr std::string_view kViewQueryTree = "{q0}";
 std::string MakeTree(TreeForm form, Oid type, std::string_view text);
 // Returns the default or the generation expression of a column; empty if it has none.
 std::string DefaultTree(const ColumnDescriptor& column);

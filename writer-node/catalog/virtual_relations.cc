@@ -25,7 +25,8 @@ void SetTableClass(RowMaker& rows, const TableDescriptor& table, char kind) {
   rows.Bool("relhastriggers", HasForeignKeyTriggers(rows.catalog(), table));
   rows.Bool("relispopulated", table.view.populated);
   if (stored && !table.is_virtual) rows.Char("relreplident", table.replica_identity);
-  rows.Privileges("relacl", table.acl).Options("reloptions", table.options);
+  rows.Options("reloptions", table.options);
+  if (kind != 'c') rows.Privileges("relacl", table.acl);
 }
 
 void PgClass(RowMaker& rows) {

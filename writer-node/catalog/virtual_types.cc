@@ -38,6 +38,9 @@ void AddType(RowMaker& rows, const std::optional<TypeEntry>& found) {
   rows.Int("typreceive", receive).Int("typsend", send);
   if (type.element != 0) rows.Int("typsubscript", kArraySubscriptHandler);
   if (type.table != nullptr) rows.Int("typrelid", type.table->oid);
+  if (type.table != nullptr && type.table->kind == RelationKind::kComposite) {
+    rows.Privileges("typacl", type.table->acl);
+  }
   if (type.stored == nullptr) return;
   const TypeDescriptor& stored = *type.stored;
   const std::string tree = MakeTree(TreeForm::kValue, stored.base_type_oid, stored.default_sql);
