@@ -170,7 +170,7 @@ SqlResult<ExprPtr> BuildInList(ExprPtr left, std::vector<ExprPtr> list, bool neg
   std::vector<Type> types = TypesOf(list);
   types.insert(types.begin(), left->type);
   SqlResult<Type> common = CommonType(types, "IN");
-  if (list.size() > 1 && common.ok() && !IsRecordType(*common)) {
+  if (list.size() > 1 && common.ok() && common->oid != oid::kRecord) {
     common->typmod = -1;
     // As in "left = ANY (ARRAY[list])", the left side keeps its type if an operator takes it.
     SQL_ASSIGN_OR_RETURN(const ResolvedFunction f, ResolveBinary("=", left->type, *common));

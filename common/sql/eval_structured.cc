@@ -93,6 +93,12 @@ bool FitsAsText(const Datum& value, int depth, int64_t* budget) {
 }
 
 SqlResult<Datum> MakeRowValue(const Expr& e, Operands fields) {
+  // An untyped parameter is a text field, even if a later use in the statement gave it a type.
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (e.args[i]->type.oid != oid::kUnknown || fields[i].is_null()) continue;
+    if (fields[i].kind() != DatumKind::kString)
+      fields[i] = Datum::String(ToText(Type{}, fields[i]));
+  }
   const bool nests = std::any_of(fields.begin(), fields.end(), [](const Datum& field) {
     return field.kind() >= DatumKind::kArray;
   });

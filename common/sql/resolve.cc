@@ -83,7 +83,14 @@ bool Instantiate(const Candidate& candidate, ArgTypes args, Instantiation* out) 
   for (size_t i = 0; i < args.size(); ++i) {
     const TypeOid parameter = candidate.parameters[i];
     if (!IsElementFamily(parameter) && !IsCompatibleFamily(parameter)) continue;
-    if (args[i].oid == oid::kUnknown || args[i].oid == oid::kAnyArray) continue;
+    // The elements of an anyarray column have no static type that another argument could share.
+    if (args[i].oid == oid::kAnyArray) {
+      const auto& all = candidate.parameters;
+      if (parameter != oid::kAnyArray || std::count_if(all.begin(), all.end(), IsElementFamily) > 1)
+        return false;
+      continue;
+    }
+    if (args[i].oid == oid::kUnknown) continue;
     const Type& base = BaseType(args[i]);
     const Type type = IsArrayParameter(parameter)  ? ElementType(args[i])
                       : parameter == oid::kAnyEnum ? base

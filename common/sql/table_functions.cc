@@ -1,4 +1,4 @@
-// Functions in FROM: generate_series, unnest, pg_options_to_table and their like.
+// Functions in FROM: generate_series, pg_options_to_table and their like.
 #include <algorithm>
 
 #include "common/sql/functions_internal.h"
@@ -23,22 +23,6 @@ class IntSeries : public TableFunctionRows {
  private:
   int64_t next_, last_, step_;
   bool done_ = false;
-};
-
-class NumericSeries : public TableFunctionRows {
- public:
-  NumericSeries(Numeric first, Numeric last, Numeric step)
-      : next_(std::move(first)), last_(std::move(last)), step_(std::move(step)) {}
-  SqlResult<bool> Next(Row* row) override {
-    const int c = Numeric::Compare(next_, last_);
-    if (step_.negative() ? c < 0 : c > 0) return false;
-    row->assign(1, Datum::Of(next_));
-    SQL_ASSIGN_OR_RETURN(next_, Numeric::Add(next_, step_));
-    return true;
-  }
-
- private:
-  Numeric next_, last_, step_;
 };
 
 // Rows known at once.
@@ -67,27 +51,11 @@ Row KeywordRow(const Keyword& keyword) {
           Datum::String(keyword.bare_label ? "can be bare label" : "requires AS")};
 }
 
-SqlStatus ZeroStep() {
-  return SqlStatus("22023", "step size cannot equal zero");
-}
-
-SqlResult<TableFunctionRowsPtr> Series(TableCall& call) {
-  const Function& f = call.function;
-  const std::vector<Datum>& args = call.args;
-  using Rows = std::unique_ptr<TableFunctionRows>;
-  if (f.result == kNumeric) {
-    const Numeric step = args.size() > 2 ? args[2].numeric_value() : Numeric::FromInt(1);
-    if (step.is_zero()) return ZeroStep();
-    if (!step.is_finite() || !args[0].numeric_value().is_finite() ||
-        args[1].numeric_value().is_nan()) {
-      return SqlStatus("22023", "start, stop and step must be finite numbers");
-    }
-    return Rows(
-        std::make_unique<NumericSeries>(args[0].numeric_value(), args[1].numeric_value(), step));
-  }
-  const int64_t step = args.size() > 2 ? args[2].int_value() : 1;
-  if (step == 0) return ZeroStep();
-  return Rows(std::make_unique<IntSeries>(args[0].int_value(), args[1].int_value(), step));
+SqlResult<TableFunctionRowsPtr> OpenIntSeries(TableCall& call) {
+  const int64_t step = call.args.size() > 2 ? call.args[2].int_value() : 1;
+  if (step == 0) return SqlStatus("22023", "step size cannot equal zero");
+  return TableFunctionRowsPtr(
+      std::make_unique<IntSeries>(call.args[0].int_value(), call.args[1].int_value(), step));
 }
 
 SqlResult<TableFunctionRowsPtr> OptionRows(TableCall& call) {
@@ -116,8 +84,9 @@ SqlResult<TableFunctionRowsPtr> NoRows(TableCall& call) {
 }  // namespace
 
 void RegisterCoreTableFunctions(RegistryBuilder* b) {
-  for (TypeOid t : {kInt4, kInt8, kNumeric})
-    b->Set("generate_series", {t, t, t}, t, Series).defaults = 1;
+  for (TypeOid t : {kInt4, kInt8}) {
+    b->Set("generate_series", {t, t, t}, t, OpenIntSeries).defaults = 1;
+  }
   b->Table("pg_options_to_table", {kTextArray}, {{"option_name", kText}, {"option_value", kText}},
            OptionRows);
   b->Table("pg_get_keywords", {},
@@ -127,10 +96,6 @@ void RegisterCoreTableFunctions(RegistryBuilder* b) {
             {"catdesc", kText},
             {"baredesc", kText}},
            KeywordRows);
-  b->Table(
-      "aclexplode", {kAclItemArray},
-      {{"grantor", kOid}, {"grantee", kOid}, {"privilege_type", kText}, {"is_grantable", kBool}},
-      NoRows);
   b->Table("pg_partition_ancestors", {kRegclass}, {{"relid", kRegclass}}, NoRows);
   b->Table("pg_get_publication_tables", {kText}, {{"relid", kOid}}, NoRows);
 }

@@ -116,6 +116,11 @@ ExprPtr Binder::BindFunction(const parser::FunctionCall& call, Scope* scope, Cla
     return BindAggregate(call, name, scope, clause);
   }
   RejectAggregateSyntax(call, name);
+  if (call.name.size() == 1 && name.starts_with("_pg_") &&
+      std::find(path_.begin(), path_.end(), "information_schema") == path_.end()) {
+    const std::vector<sql::Type> types = sql::TypesOf(BindExprs(call.args, scope, clause));
+    Rethrow(sql::ResolveAmong(name, {}, types).status(), call.location);
+  }
   if (IsWindowFunction(name)) return BindAggregate(call, name, scope, clause);
   if (sql::IsTableFunction(name)) return BindSetReturningCall(*this, call, name, scope, clause);
   CheckArgumentNames(call);

@@ -201,9 +201,7 @@ ExprPtr BindWholeRow(Binder& binder, const ScopeRelation& relation, int location
   row->location = location;
   if (relation.table != nullptr) {
     sql::Type type = catalog::RowTypeOf(binder.catalog_, *relation.table);
-    const std::vector<sql::RecordField>& declared = type.definition->fields;
-    if (std::equal(names.begin(), names.end(), declared.begin(), declared.end(),
-                   [](const auto& name, const auto& field) { return name == field.name; })) {
+    if (type.definition->fields.size() == names.size()) {
       PrepareType(binder, type);
       row->type = std::move(type);
     }

@@ -109,6 +109,10 @@ sql::SqlResult<std::optional<sql::Datum>> ReadObjectLiteral(Binder& binder, cons
     return std::optional(sql::Datum::Int(*found));
   }
   const std::string missing = " \"" + parser::NameText(parts) + "\" does not exist";
+  if (type.oid == sql::oid::kRegclass && parts.size() == 2 && parts[0] != "pg_temp" &&
+      binder.catalog_.FindSchema(parts[0]) == nullptr) {
+    return sql::SqlStatus("3F000", "schema \"" + parts[0] + "\" does not exist");
+  }
   if (type.oid == sql::oid::kRegclass) return sql::SqlStatus("42P01", "relation" + missing);
   if (parts.size() > 1) return sql::SqlStatus("42602", "invalid name syntax");
   if (type.oid == sql::oid::kRegrole) return sql::SqlStatus("42704", "role" + missing);

@@ -145,7 +145,8 @@ SqlResult<uint32_t> FindRoutine(TypeOid type, std::string_view text, const IoCon
   SQL_ASSIGN_OR_RETURN(const NameParts name, SplitQualifiedName(text.substr(0, open)));
   std::vector<uint32_t> found;
   if (IsBuiltinName(name)) {
-    const std::string signature = name.back() + std::string(text.substr(open));
+    std::string signature = name.back() + std::string(text.substr(open));
+    std::erase(signature, ' ');
     if (const TypeFunction* f = FindTypeFunction(signature, with_types)) return f->oid;
     std::vector<TypeOid> args;
     if (with_types) {
@@ -154,6 +155,9 @@ SqlResult<uint32_t> FindRoutine(TypeOid type, std::string_view text, const IoCon
     for (const Function* f :
          is_operator ? OperatorsNamed(name.back()) : FunctionsNamed(name.back())) {
       if (!with_types || f->args == args) found.push_back(f->oid);
+    }
+    for (const Aggregate& f : AllAggregates()) {
+      if (f.name == name.back() && (!with_types || f.args == args)) found.push_back(f.oid);
     }
   }
   const std::string quoted = "\"" + std::string(text) + "\"";
@@ -170,15 +174,28 @@ std::optional<std::string> RoutineText(TypeOid type, uint32_t id) {
   const bool is_operator = type == oid::kRegoper || type == oid::kRegoperator;
   const bool with_types = type == oid::kRegprocedure || type == oid::kRegoperator;
   if (const TypeFunction* f = FindTypeFunction(id)) return with_types ? Signature(*f) : f->name;
-  const Function* f = FindFunction(id);
-  if (f == nullptr || (is_operator && f->op.empty())) return std::nullopt;
-  const std::string name = is_operator ? std::string(f->op) : QuoteIdentifier(f->name);
-  if (!with_types) {
-    const size_t overloads = (is_operator ? OperatorsNamed(f->op) : FunctionsNamed(f->name)).size();
-    return overloads > 1 ? "pg_catalog." + name : name;
+  std::string name;
+  std::span<const TypeOid> args;
+  size_t overloads = 0;
+  const auto aggregates = AllAggregates();
+  if (const Function* f = FindFunction(id)) {
+    name = is_operator ? f->op : f->name;
+    args = f->args;
+    overloads = (is_operator ? OperatorsNamed(name) : FunctionsNamed(name)).size();
   }
-  std::string list = is_operator && f->args.size() == 1 ? "NONE" : "";
-  for (TypeOid arg : f->args) list += (list.empty() ? "" : ",") + FormatType(arg);
+  for (const Aggregate& f : aggregates) {
+    if (f.oid != id || is_operator) continue;
+    name = f.name;
+    args = f.args;
+    overloads = static_cast<size_t>(
+        std::count_if(aggregates.begin(), aggregates.end(),
+                      [&](const Aggregate& other) { return other.name == name; }));
+  }
+  if (name.empty()) return std::nullopt;
+  if (!is_operator) name = QuoteIdentifier(name);
+  if (!with_types) return overloads > 1 ? "pg_catalog." + name : name;
+  std::string list = is_operator && args.size() == 1 ? "NONE" : "";
+  for (TypeOid arg : args) list += (list.empty() ? "" : ",") + FormatType(arg);
   return name + "(" + list + ")";
 }
 
