@@ -8,7 +8,7 @@ const Album = new EntitySchema({
     id: { type: "int", primary: true, generated: true },
     title: { type: "varchar", length: 50, unique: true, comment: "as on the cover" },
     format: { type: "enum", enum: ["cd", "vinyl"], default: "cd" },
-    price: { type: "numeric", precision: 6, scale: 2, default: "9.50" },
+    price: { type: "numeric", precision: 6, scale: 2, default: 0 },
     created: { type: "timestamptz", createDate: true },
   },
   checks: [{ expression: "price >= 0" }],
@@ -35,7 +35,7 @@ async function main() {
   await albums.save({ title: "Blue", tracks: [{ name: "a", beats: [1, 2] }, { name: "b" }] });
   await albums.upsert({ title: "Blue", format: "vinyl" }, ["title"]);
   const [found, count] = await albums.findAndCount({ where: { title: ILike("bl%") }, relations: ["tracks"], take: 3 });
-  assert.deepEqual([count, found[0].format, found[0].price, found[0].tracks.length], [1, "vinyl", "9.50", 2]);
+  assert.deepEqual([count, found[0].format, found[0].price, found[0].tracks.length], [1, "vinyl", "0.00", 2]);
 
   const runner = db.createQueryRunner();
   await runner.renameColumn("track", "name", "title");
