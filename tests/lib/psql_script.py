@@ -9,6 +9,7 @@ TOKEN = re.compile(
       | \\; | \\[^\n]* | :: | :'\w+' | :"\w+" | :[A-Za-z_]\w* | \w+ | \s+ | .""",
     re.VERBOSE | re.DOTALL,
 )
+RECONNECT = "\\connect"  # the text of a Statement that asks for a new connection
 END_OF_DATA = re.compile(r"^\\\.\n", re.MULTILINE)
 
 
@@ -35,7 +36,7 @@ def set_variable(arguments, variables):
 
 
 def statements(text, variables):
-    r"""Yields the statements. Of psql's commands it follows \set and the ones that send a query."""
+    r"""Yields the statements. Of psql's commands it follows \set, \c and those that send a query."""
     position, start, parts, depth = 0, 0, [], 0
     while position < len(text):
         token = TOKEN.match(text, position)[0]
@@ -49,6 +50,8 @@ def statements(text, variables):
             command, _, arguments = token[1:].partition(" ")
             if command == "set" and arguments.strip():
                 set_variable(arguments, variables)
+            if command in ("c", "connect"):
+                yield Statement(text.count("\n", 0, position) + 1, RECONNECT)
             if not command.startswith(("g", "crosstab")) or command == "getenv":
                 continue
             gset, ends = (arguments.strip() if command == "gset" else None), True

@@ -114,7 +114,7 @@ def prerequisites(directory, name):
     target = r"(?i)(?:create (?:table|type|function)|insert into|copy|vacuum analyze|vacuum) (\w+)"
     index = r"(?i)create index \w+ on (onek2?|tenk[12]) using btree"
     sources = [("test_setup", target), ("create_index", index)]
-    return [
+    return [psql_script.Statement(0, "GRANT ALL ON SCHEMA public TO public")] + [
         statement
         for source, pattern in sources
         if name not in ("test_setup", source)
@@ -140,6 +140,10 @@ def compare_file(directory, name, servers, show=0):
             for client in clients:
                 client.answer(statement)
         for statement in script(directory, name, variables):
+            if statement.sql == psql_script.RECONNECT:
+                for client in clients:
+                    client.close()
+                continue
             (expected, result), (actual, outcome) = (c.answer(statement) for c in clients)
             if statement.gset is not None and len(getattr(result, "rows", None) or []) == 1:
                 for (column, _), value in zip(result.columns, result.rows[0], strict=True):
