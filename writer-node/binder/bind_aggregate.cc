@@ -87,6 +87,20 @@ void BindAggregateArgs(Binder& binder, const parser::FunctionCall& call, const s
   for (const ExprPtr& arg : spec->args) RequireEquality(arg->type, arg->location);
 }
 
+void CheckDirectArgs(const Binder& binder, const AggregateSpec& spec, const Scope* scope,
+                     const Query* query) {
+  for (const ExprPtr& arg : spec.direct_args) {
+    std::set<int> used;
+    CollectColumns(*binder.out_, *arg, &used);
+    for (const Scope* inner = scope; inner->query != query; inner = inner->parent) {
+      if (!ProvidesAny(binder, *inner, used)) continue;
+      Fail("42803",
+           "outer-level aggregate cannot contain a lower-level variable in its direct arguments",
+           arg->location);
+    }
+  }
+}
+
 bool SameAggregate(const AggregateSpec& a, const AggregateSpec& b) {
   const auto same = [](const ExprPtr& x, const ExprPtr& y) {
     return sql::Equal(*x, *y) && !sql::IsVolatile(*x);
@@ -164,8 +178,11 @@ ExprPtr Binder::BindAggregate(const parser::FunctionCall& call, const std::strin
   AggregateSpec spec;
   BindAggregateArgs(*this, call, name, scope, &spec);
   std::set<int> used;
+  std::vector<ExprPtr> direct_args = std::exchange(spec.direct_args, {});  // they decide no level
   ForEachExpr(&spec, [&](ExprPtr* e) { CollectColumns(*out_, **e, &used); });
+  spec.direct_args = std::move(direct_args);
   Query* query = QueryOfCall(*this, used, scope, clause, "aggregate functions", call.location);
+  CheckDirectArgs(*this, spec, scope, query);
   ForEachExpr(&spec, [&](ExprPtr* e) {
     if (const sql::Expr* inner = FindComputed(*this, **e, query, ColumnRole::kAggregate)) {
       Fail("42803", "aggregate function calls cannot be nested", inner->location);

@@ -1,5 +1,6 @@
 // Binds the items of FROM: tables, views, sequences and sub-selects.
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "writer-node/binder/bind_query.h"
@@ -191,7 +192,7 @@ void ShowRelation(Binder& binder, ScopeRelation relation, const parser::Alias& a
                       std::to_string(relation.columns.size()) + " columns available but " +
                       std::to_string(alias.columns.size()) + " columns specified");
   }
-  for (const ScopeRelation& other : scope->relations) {
+  for (const ScopeRelation& other : std::span(scope->relations).subspan(scope->names_begin)) {
     if (other.alias == relation.alias && !relation.alias.empty() &&
         (other.schema == relation.schema || relation.schema.empty() || other.schema.empty())) {
       Fail("42712", "table name \"" + relation.alias + "\" specified more than once", location);

@@ -131,6 +131,8 @@ FromPtr BindFromJoin(Binder& binder, const parser::FromJoin& item, Scope* scope,
   join->join = item.type;
   const size_t relations_before = scope->relations.size();
   const size_t columns_before = scope->unqualified.size();
+  const size_t names_begin = scope->names_begin;
+  if (!item.alias.name.empty()) scope->names_begin = relations_before;
   join->left = binder.BindFrom(*item.left, scope, query);
   const size_t middle = scope->unqualified.size();
   join->right = binder.BindFrom(*item.right, scope, query);
@@ -164,6 +166,7 @@ FromPtr BindFromJoin(Binder& binder, const parser::FromJoin& item, Scope* scope,
   if (item.on != nullptr) join->on = binder.BindPredicate(*item.on, &sides, Clause::kOn);
   if (item.alias.name.empty()) return join;
   // An alias hides the names of the sides.
+  scope->names_begin = names_begin;
   scope->relations.resize(relations_before);
   scope->unqualified.resize(columns_before);
   ScopeRelation relation;

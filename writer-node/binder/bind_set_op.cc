@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_query.h"
 
 namespace borealis::binder {
@@ -74,14 +75,20 @@ void Binder::CoerceOutputs(Query* query, const std::vector<sql::Type>& types) {
 
 void BindValuesClause(Binder& binder, const parser::SelectStmt& select, Scope* scope, Query* query,
                       bool keep_unknown) {
-  const size_t width = select.values[0].size();
   for (const auto& row : select.values) {
-    if (row.size() != width) {
-      Fail("42601", "VALUES lists must all be the same length",
-           row.empty() ? -1 : row[0]->location);
+    std::vector<ExprPtr>& values = query->values.emplace_back();
+    for (const parser::ExprPtr& value : row) {
+      std::vector<OutputColumn> columns;
+      if (!ExpandStarExpr(binder, *value, scope, Clause::kValues, &columns)) {
+        values.push_back(binder.BindExpr(*value, scope, Clause::kValues));
+      }
+      for (OutputColumn& column : columns) values.push_back(std::move(column.expr));
     }
-    query->values.push_back(binder.BindExprs(row, scope, Clause::kValues));
+    if (values.size() != query->values[0].size()) {
+      Fail("42601", "VALUES lists must all be the same length", row[0]->location);
+    }
   }
+  const size_t width = query->values[0].size();
   for (size_t i = 0; i < width; ++i) {
     std::vector<sql::Type> types;
     types.reserve(query->values.size());
@@ -89,7 +96,7 @@ void BindValuesClause(Binder& binder, const parser::SelectStmt& select, Scope* s
     OutputColumn& output = query->outputs.emplace_back();
     output.name = "column" + std::to_string(i + 1);
     if (keep_unknown && std::all_of(types.begin(), types.end(), IsUnknown)) continue;
-    output.type = Check(sql::CommonType(types, "VALUES"), select.values[0][i]->location);
+    output.type = Check(sql::CommonType(types, "VALUES"), query->values[0][i]->location);
     for (auto& row : query->values) row[i] = CoerceImplicitly(std::move(row[i]), output.type);
   }
   query->visible = width;

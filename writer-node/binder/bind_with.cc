@@ -198,7 +198,12 @@ void ReadCte(Binder& binder, CteEntry* entry, int location, From* from) {
   if (entry->bound->modify != nullptr && entry->columns.empty()) {
     Fail("0A000", "WITH query \"" + table.name + "\" does not have a RETURNING clause", location);
   }
-  if (entry->may_inline && entry->references > 0 &&
+  std::map<int, sql::Type> outer;
+  if (entry->bound->query != nullptr) outer = OuterColumns(*binder.out_, entry->bound->query.get());
+  // A working table must have one reader only.
+  const bool reads_work_table = std::ranges::any_of(
+      binder.open_ctes_, [&](const CteEntry* open) { return outer.count(open->work_table) > 0; });
+  if (entry->may_inline && entry->references > 0 && !reads_work_table &&
       table.materialized == parser::Materialized::kNever) {
     from->kind = FromKind::kSubquery;
     from->query = binder.BindSelect(*SelectOfCte(table), entry->scope, false);
@@ -206,10 +211,8 @@ void ReadCte(Binder& binder, CteEntry* entry, int location, From* from) {
   }
   from->kind = FromKind::kCte;
   from->cte = entry->bound;
-  if (entry->bound->query != nullptr) {
-    for (const auto& [id, type] : OuterColumns(*binder.out_, entry->bound->query.get())) {
-      from->depends_on.push_back(sql::MakeColumn(static_cast<uint32_t>(id), type));
-    }
+  for (const auto& [id, type] : outer) {
+    from->depends_on.push_back(sql::MakeColumn(static_cast<uint32_t>(id), type));
   }
   ++entry->references;
   entry->reader = from;

@@ -127,6 +127,7 @@ struct Scope {
   size_t cte_limit = 0;                   // the first so many of them
   Query* query = nullptr;                 // where aggregates go; null where none are allowed
   std::vector<NamedWindow> windows;
+  size_t names_begin = 0;  // relations before it are outside the aliased join that is being bound
 };
 
 struct FoundColumn {

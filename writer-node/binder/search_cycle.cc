@@ -174,9 +174,10 @@ void AddSearchCycle(Binder& binder, const CteEntry& entry, Query* query) {
   if (!entry.table->search.has_value() && !entry.table->cycle.has_value()) return;
   for (const Query* term : {query->left.get(), query->right.get()}) {
     if (term->op == parser::SetOp::kNone) continue;
-    Fail("42601", std::string("with a SEARCH or CYCLE clause, the ") +
-                      (term == query->left.get() ? "left" : "right") +
-                      " side of the UNION must be a SELECT");
+    const bool left = term == query->left.get();
+    Fail(left ? "0A000" : "42601", std::string("with a SEARCH or CYCLE clause, the ") +
+                                       (left ? "left" : "right") +
+                                       " side of the UNION must be a SELECT");
   }
   PassAddedColumns(entry, query->right.get());
   AddToTerm(binder, entry, query->left.get());

@@ -54,7 +54,11 @@ class GraphBuilder {
   JoinGraph Build(const Product& product) {
     where_ = product.conditions;
     for (const binder::From* item : product.items) AddItem(*item);
-    std::erase_if(where_, [this](const sql::Expr* condition) { return AddSemiJoin(*condition); });
+    // A semi join may append conditions.
+    for (size_t i = 0; i < where_.size(); ++i) {
+      if (AddSemiJoin(*where_[i])) where_[i] = nullptr;
+    }
+    std::erase(where_, nullptr);
     for (size_t i = 0; i < graph_.leaves.size(); ++i) Connect(&graph_.leaves[i], on_[i]);
     for (const sql::Expr* condition : where_) {
       Conjunct* conjunct = MakeConjunct(*condition);
@@ -156,6 +160,18 @@ class GraphBuilder {
     }
   }
 
+  // A condition of EXISTS that reads none of its columns is one of the outer query. There it is
+  // tested once for each outer row, and a sub-select can become a join.
+  void HoistOuterConditions(const std::set<int>& ids, Product* product) {
+    std::erase_if(product->conditions, [&](const sql::Expr* condition) {
+      const auto columns = binder::OuterColumns(statement_, *condition);
+      const auto inner = [&](const auto& column) { return ids.count(column.first) > 0; };
+      if (!ReadsGraph(columns) || std::ranges::any_of(columns, inner)) return false;
+      where_.push_back(condition);
+      return true;
+    });
+  }
+
   // Makes a leaf of EXISTS, NOT EXISTS or IN, if it can.
   bool AddSemiJoin(const sql::Expr& condition) {
     const bool anti = condition.kind == sql::ExprKind::kNot;
@@ -179,6 +195,7 @@ class GraphBuilder {
     }
     if (Overlap(ids, graph_.ids)) return false;  // a copy of a sub-select that is a leaf already
     if (query->where != nullptr) product.AddCondition(*query->where);
+    if (!anti) HoistOuterConditions(ids, &product);
     AddComparisons(link, *query, &product);
     AddLeaf(anti ? JoinKind::kAnti : JoinKind::kSemi, std::move(product));
     return true;
