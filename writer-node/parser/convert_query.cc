@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "writer-node/parser/convert_expr.h"
@@ -57,6 +58,36 @@ CommonTable ConvertCommonTable(Converter& converter, const ::CommonTableExpr* ct
                             cycle->location};
   }
   return out;
+}
+
+SelectPtr BalancedUnion(Converter& converter, std::span<const ::SelectStmt* const> terms,
+                        bool all) {
+  if (terms.size() == 1) return converter.ConvertSelect(terms[0]);
+  const Converter::Enter enter(&converter, 3);
+  auto out = std::make_unique<SelectStmt>();
+  out->op = SetOp::kUnion;
+  out->all = all;
+  out->left = BalancedUnion(converter, terms.first(terms.size() / 2), all);
+  out->right = BalancedUnion(converter, terms.subspan(terms.size() / 2), all);
+  return out;
+}
+
+// The grammar nests a chain of UNIONs to the left. UNION is associative, so a chain that would be
+// too deep becomes a balanced tree.
+SelectPtr ConvertLeftSide(Converter& converter, const ::SelectStmt* node) {
+  constexpr size_t kChainedTermsMax = 64;
+  const auto continues = [&](const ::SelectStmt* part) {
+    return part->op == SETOP_UNION && part->all == node->all && part->withClause == nullptr &&
+           part->sortClause == nullptr && part->limitCount == nullptr &&
+           part->limitOffset == nullptr && part->lockingClause == nullptr;
+  };
+  std::vector<const ::SelectStmt*> terms;
+  const ::SelectStmt* first = node->larg;
+  for (; continues(first); first = first->larg) terms.push_back(first->rarg);
+  if (terms.size() < kChainedTermsMax) return converter.ConvertSelect(node->larg);
+  terms.push_back(first);
+  std::reverse(terms.begin(), terms.end());
+  return BalancedUnion(converter, terms, node->all);
 }
 
 ExplainFormat ExplainFormatOf(const ::DefElem* option) {
@@ -128,7 +159,7 @@ SelectPtr Converter::ConvertSelect(const ::SelectStmt* node) {
                   ? SetOp::kUnion
                   : (node->op == SETOP_INTERSECT ? SetOp::kIntersect : SetOp::kExcept);
     out->all = node->all;
-    out->left = ConvertSelect(node->larg);
+    out->left = ConvertLeftSide(*this, node);
     out->right = ConvertSelect(node->rarg);
   }
   ForEach<::SortBy>(node->sortClause,

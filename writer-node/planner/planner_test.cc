@@ -308,7 +308,7 @@ TEST(PlannerTest, TheDeepestStatementsFitASmallStack) {
       case 1:
         return "SELECT " + Repeat("coalesce(1,", n) + "a" + Repeat(")", n) + " FROM t";
       case 2:
-        return "SELECT 1" + Repeat(" UNION ALL SELECT 1", n);
+        return "SELECT 1" + Repeat(" EXCEPT ALL SELECT 1", n);
       case 3:
         return "SELECT 1 WHERE EXISTS " + Repeat("(SELECT 1 WHERE EXISTS ", n) + "(SELECT 1)" +
                Repeat(")", n);
