@@ -15,7 +15,9 @@ using GroupingSets = std::vector<GroupingSet>;
 
 int PositionOfKey(const Query& query, const sql::Expr& expr) {
   for (size_t i = 0; i < query.group_by.size(); ++i) {
-    if (sql::Equal(*query.group_by[i].expr, expr)) return static_cast<int>(i);
+    const sql::Expr& key = *query.group_by[i].expr;
+    const bool columns = key.kind == sql::ExprKind::kColumn && expr.kind == key.kind;
+    if (columns ? key.slot == expr.slot : sql::Equal(key, expr)) return static_cast<int>(i);
   }
   return -1;
 }

@@ -139,7 +139,9 @@ void ApplyColumnDefinitions(Binder& binder, const parser::FunctionItem& item, Fr
     }
     call.columns.push_back({column.name, binder.ResolveType(column.type)});
   }
-  if (call.function == nullptr) call.args[0]->type = RecordOf(call.columns);
+  if (call.function == nullptr && function != nullptr && function->result == sql::oid::kRecord) {
+    call.args[0]->type = RecordOf(call.columns);  // tells the function what to make
+  }
 }
 
 std::vector<FromCall> BindFunctionItem(Binder& binder, const parser::FunctionItem& item,

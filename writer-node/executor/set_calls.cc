@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/sql/functions.h"
+#include "common/sql/user_types.h"
 #include "writer-node/executor/operators.h"
 
 namespace borealis::executor {
@@ -51,12 +52,22 @@ class LockstepCalls {
     return {"42804", "function return row and query-specified return row do not match"};
   }
 
+  // A column definition list may claim any types for an anonymous record.
+  static bool HasColumnTypes(const planner::SetCall& call, const Datum& record) {
+    const auto same = [](const sql::RecordField& field, const sql::TableFunctionColumn& column) {
+      return field.type.oid == column.type.oid;
+    };
+    const sql::TypeDefinitionPtr actual = sql::RecordFields(call.args[0]->type, record);
+    return std::ranges::equal(actual->fields, call.columns, same);
+  }
+
   SqlResult<sql::TableFunctionRowsPtr> Start(const planner::SetCall& call, const Datum* input) {
     Row args;
     SQL_RETURN_IF_ERROR(state_->EvalAll(call.args, input, &args));
     if (call.function == nullptr) {
       if (!call.spread) return sql::MakeFixedRows({args});
       if (args[0].is_null()) return sql::MakeFixedRows({Row(call.columns.size())});
+      if (!HasColumnTypes(call, args[0])) return Mismatch();
       return sql::MakeFixedRows({args[0].record_value().fields});
     }
     const std::vector<sql::Type> types = TypesOf(call.args);
