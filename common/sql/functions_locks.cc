@@ -47,7 +47,7 @@ void AddBoth(RegistryBuilder* b, std::string_view name, TypeOid result, Function
 
 }  // namespace
 
-void AddLocks(RegistryBuilder* b) {
+void RegisterLockFunctions(RegistryBuilder* b) {
   AddBoth(b, "pg_advisory_lock", kVoid, Lock<false, false, true>);
   AddBoth(b, "pg_advisory_lock_shared", kVoid, Lock<false, true, true>);
   AddBoth(b, "pg_advisory_xact_lock", kVoid, Lock<true, false, true>);

@@ -19,6 +19,7 @@ sql::SqlResult<bool> Session::NextRow(Portal* portal, sql::Row* row) {
     *row = *kept;
     return true;
   }
+  SQL_RETURN_IF_ERROR(portal->failure);
   if (portal->run == nullptr) return false;
   SQL_ASSIGN_OR_RETURN(bool more, portal->run->Next(row));
   if (!more && portal->cursor) portal->run.reset();
@@ -60,8 +61,13 @@ sql::SqlStatus Session::KeepStreamingPortals(const Portal* except) {
     portal.pulling = true;
     sql::Row row;
     while (true) {
-      SQL_ASSIGN_OR_RETURN(bool more, portal.run->Next(&row));
-      if (!more) break;
+      const SqlResult<bool> more = portal.run->Next(&row);
+      if (!more.ok()) {
+        // An error in a row's data (class 22) belongs to the FETCH that reaches that row.
+        if (portal.hold || !more.sqlstate().starts_with("22")) return more.status();
+        portal.failure = more.status();
+      }
+      if (!more.ok() || !*more) break;
       SQL_RETURN_IF_ERROR(portal.kept.Append(std::move(row), policy));
       row = {};
     }

@@ -57,7 +57,17 @@ sql::SqlResult<Portal> Session::PortalForExecute(const parser::ExecuteStmt& stmt
   for (size_t i = 0; i < stmt.args.size(); ++i) {
     sql::Type type = plan->param_types[i];
     type.typmod = -1;
-    SQL_ASSIGN_OR_RETURN(auto expr, binder::BindConstant(*stmt.args[i], type, options));
+    auto bound = binder::BindConstant(*stmt.args[i], type, options);
+    if (bound.sqlstate() == "42846") {
+      const auto own = binder::BindConstant(*stmt.args[i], sql::Type{0}, options);
+      if (!own.ok()) return own.status();
+      return SqlStatus("42804", "parameter $" + std::to_string(i + 1) + " of type " +
+                                    sql::TypeName((*own)->type) +
+                                    " cannot be coerced to the expected type " +
+                                    sql::TypeName(type))
+          .WithHint("You will need to rewrite or cast the expression.");
+    }
+    SQL_ASSIGN_OR_RETURN(const auto expr, std::move(bound));
     SQL_ASSIGN_OR_RETURN(sql::Datum value, sql::Eval(*expr, eval, nullptr));
     inner.params.push_back(std::move(value));
   }

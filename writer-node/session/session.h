@@ -63,8 +63,9 @@ struct Portal {
   // newer one: SAVEPOINT takes all rows into `kept`. So one that outlives an error or ROLLBACK TO
   // reads nothing any more through what is undone.
   size_t savepoints = 0;
-  bool pulling = false;  // an error now loses rows
-  std::string tag;       // of a utility statement that has run
+  sql::SqlStatus failure;  // met while pulling ahead; it comes after the rows in `kept`
+  bool pulling = false;    // an error now loses rows
+  std::string tag;         // of a utility statement that has run
   bool check_privileges = true;
   planner::Profile* profile = nullptr;  // of EXPLAIN ANALYZE
   // The client's text, if `query` has parameters in the place of its literals. Borrowed.

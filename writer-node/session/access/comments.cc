@@ -61,6 +61,14 @@ SqlStatus SetRoleComment(CatalogChange& change, const parser::CommentStmt& stmt)
 
 SqlStatus SetComment(CatalogChange& change, const parser::CommentStmt& stmt) {
   if (stmt.object.kind == parser::TargetKind::kRole) return SetRoleComment(change, stmt);
+  // Only a warning, so that a dump can be restored into a database of another name.
+  if (stmt.object.kind == parser::TargetKind::kDatabase) {
+    const auto database = change.FindDatabase(stmt.object.name.back());
+    if (!database.ok()) {
+      change.context().functions().Notify(sql::NoticeLevel::kWarning, database.status().error());
+      return {};
+    }
+  }
   SQL_ASSIGN_OR_RETURN(CatalogObject object, change.FindObject(stmt.object.kind, stmt.object.name));
   SQL_ASSIGN_OR_RETURN(std::string* const comment, FindComment(stmt.object, object));
   SQL_RETURN_IF_ERROR(change.RequireOwner(object));
