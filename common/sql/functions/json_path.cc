@@ -35,7 +35,7 @@ SqlResult<JsonPathResult> RunJsonPath(EvalContext& context, const Function& func
   }
   SessionContext* session = context.session;
   if (session != nullptr) options.check_cancel = [session] { return session->CheckCancel(); };
-  if (function.volatility == Volatility::kStable) {
+  if (function.name.ends_with("_tz")) {
     const int64_t now = IoOf(context).now_micros;
     options.zone_offset = [session, now](std::optional<int64_t> local) {
       return local ? SessionOffsetAtLocal(session, *local) : SessionOffsetAtInstant(session, now);
@@ -122,7 +122,7 @@ void RegisterJsonpathFunctions(RegistryBuilder* b) {
                                &b->Set(name("query"), args, kJsonb, JsonPathQuery)}) {
       function->arg_names = {"target", "path", "vars", "silent"};
       function->default_values = {"{}", "false"};
-      if (zoned) function->volatility = Volatility::kStable;
+      function->volatility = zoned ? Volatility::kStable : Volatility::kImmutable;
     }
   }
 }

@@ -166,7 +166,10 @@ SqlResult<TableFunctionRowsPtr> JsonToRecordset(TableCall& call) {
   const size_t json = call.args.size() > 1 ? 1 : 0;
   const Datum base = json == 1 ? call.args[0] : Datum();
   if (json == 1) SQL_RETURN_IF_ERROR(CheckRowArgument(call.function, call.arg_types[0]));
-  if (call.columns.empty()) return UnknownRowType(call.function);
+  // In a select list, a result whose fields are unknown is one column of type record.
+  const bool opaque = call.columns.size() == 1 && call.columns[0].type.oid == oid::kRecord &&
+                      FieldsOf(call.columns[0].type) == nullptr;
+  if (call.columns.empty() || opaque) return UnknownRowType(call.function);
   std::vector<RecordField> fields;
   for (const TableFunctionColumn& column : call.columns)
     fields.push_back({column.name, column.type});

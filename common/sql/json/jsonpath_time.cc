@@ -96,6 +96,7 @@ class PathDatetimeReader {
 
   // A field that touches the next one has a fixed width.
   SqlStatus ReadField(const PathFieldPattern& pattern, bool fixed_width) {
+    while (rest_.starts_with(' ')) rest_.remove_prefix(1);
     if (rest_.empty()) return TooShort();
     if (pattern.field == PathField::kZoneHour && (rest_[0] == '+' || rest_[0] == '-')) {
       west_ = rest_[0] == '-';
@@ -133,16 +134,16 @@ class PathDatetimeReader {
       return BadFormat("datetime format is not dated and not timed");
     }
     const int64_t minutes = Field(PathField::kHour) * 60 + Field(PathField::kMinute);
-    result_.local =
+    result_.time =
         (minutes * 60 + Field(PathField::kSecond)) * kMicrosPerSecond + Field(PathField::kFraction);
     const int64_t zone = Field(PathField::kZoneHour) * 60 + Field(PathField::kZoneMinute);
     result_.offset = static_cast<int32_t>(west_ ? -60 * zone : 60 * zone);
     if (!result_.has_date) return result_;
     const int month = std::max(1, static_cast<int>(Field(PathField::kMonth)));
     const int day = std::max(1, static_cast<int>(Field(PathField::kDay)));
-    const int64_t date = DaysFromCivil(Field(PathField::kYear), month, day);
-    if (CivilOfDate(date).day != day || date > kTimestampMax / kMicrosPerDay) return OutOfRange();
-    result_.local += date * kMicrosPerDay;
+    result_.date = DaysFromCivil(Field(PathField::kYear), month, day);
+    if (CivilOfDate(result_.date).day != day) return OutOfRange();
+    if (result_.has_time && result_.date > kTimestampMax / kMicrosPerDay) return OutOfRange();
     return result_;
   }
 
@@ -161,7 +162,7 @@ std::string_view PathDatetime::TypeName() const {
 }
 
 std::string PathDatetime::ToIsoText() const {
-  const CivilTime t = ToCivil(local);
+  const CivilTime t = has_time ? ToCivil(date * kMicrosPerDay + time) : CivilOfDate(date);
   char buffer[96];
   std::string text;
   if (has_date) {
@@ -215,11 +216,13 @@ SqlResult<std::optional<int>> ComparePathDatetimes(PathDatetime a, PathDatetime 
                                     " without time zone usage")
           .WithHint("Use *_tz() function for time zone support.");
     }
-    bare.offset = options.zone_offset(bare.has_date ? std::optional(bare.local) : std::nullopt);
+    // A date beyond all timestamps is greater than any, whatever its offset.
+    const int64_t local = std::min(bare.date, kTimestampMax / kMicrosPerDay) * kMicrosPerDay + bare.time;
+    bare.offset = options.zone_offset(bare.has_date ? std::optional(local) : std::nullopt);
   }
   // Times of day that are the same instant are told apart by their zones; timestamps are not.
   const auto key = [](const PathDatetime& v) {
-    return std::pair(v.local - v.offset * kMicrosPerSecond, v.has_date ? 0 : -v.offset);
+    return std::pair(__int128{v.date} * kMicrosPerDay + v.time - v.offset * kMicrosPerSecond, v.has_date ? 0 : -v.offset);
   };
   return std::optional<int>(key(a) < key(b) ? -1 : key(b) < key(a) ? 1 : 0);
 }
