@@ -1,5 +1,6 @@
 // count, min, max, and the aggregates of booleans and bits.
 #include "common/sql/aggregates/table.h"
+#include "common/sql/registry.h"
 
 namespace borealis::sql {
 namespace {
@@ -79,6 +80,19 @@ class BitwiseState final : public FoldState {
 };
 
 }  // namespace
+
+void RegisterBooleanTransitions(RegistryBuilder* b) {
+  b->Add(
+      "booland_statefunc", {oid::kBool, oid::kBool}, oid::kBool, SQL_BODY {
+        *out = Datum::Bool(a[0].bool_value() && a[1].bool_value());
+        return {};
+      });
+  b->Add(
+      "boolor_statefunc", {oid::kBool, oid::kBool}, oid::kBool, SQL_BODY {
+        *out = Datum::Bool(a[0].bool_value() || a[1].bool_value());
+        return {};
+      });
+}
 
 void AddGeneralAggregates(AggregateTable* table) {
   using namespace oid;

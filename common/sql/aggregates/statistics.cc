@@ -3,6 +3,7 @@
 
 #include "common/sql/aggregates/table.h"
 #include "common/sql/numeric.h"
+#include "common/sql/registry.h"
 
 namespace borealis::sql {
 namespace {
@@ -86,7 +87,29 @@ class FloatMomentsState final : public AggregateState {
     return Datum::Double(Compute(degrees));
   }
 
+  // Convert from and to PostgreSQL's transition array: {N, Sx, Sxx}, and for pairs {Sy, Syy, Sxy}
+  // after them. Load() returns false for any other array.
+  bool Load(const ArrayValue& array) {
+    const std::vector<double*> fields = Fields();
+    if (array.rank() != 1 || array.elements.size() != fields.size()) return false;
+    for (size_t i = 0; i < fields.size(); ++i) {
+      if (array.elements[i].is_null()) return false;
+      *fields[i] = array.elements[i].double_value();
+    }
+    return true;
+  }
+  Datum Store() {
+    std::vector<Datum> elements;
+    for (const double* field : Fields()) elements.push_back(Datum::Double(*field));
+    return Datum::Array(oid::kFloat8, std::move(elements));
+  }
+
  private:
+  std::vector<double*> Fields() {
+    if (statistic_ < Statistic::kCount) return {&n_, &sx_, &sxx_};
+    return {&n_, &sx_, &sxx_, &sy_, &syy_, &sxy_};
+  }
+
   // An infinite input leaves the deviations undefined; an infinite sum of finite ones is an error.
   SqlStatus CheckRange(bool x_finite, bool y_finite) {
     if (!x_finite) sxx_ = sxy_ = NAN;
@@ -185,6 +208,20 @@ class ExactMomentsState final : public AggregateState {
   Numeric sum_, squares_;
 };
 
+// Adds a row, or merges a second state, into a state that is given as an array.
+template <Statistic kStatistic>
+SqlStatus AdvanceMoments(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  FloatMomentsState state(kStatistic), later(kStatistic);
+  const bool merges = a[1].kind() == DatumKind::kArray;
+  if (!state.Load(a[0].array_value()) || (merges && !later.Load(a[1].array_value()))) {
+    return InternalError(std::string(call.function.name) + ": expected " +
+                         (kStatistic < Statistic::kCount ? "3" : "6") + "-element float8 array");
+  }
+  SQL_RETURN_IF_ERROR(merges ? state.Merge(later) : state.Add(a + 1));
+  *out = state.Store();
+  return {};
+}
+
 template <Statistic kStatistic>
 void AddSpread(std::string_view name, AggregateTable* table) {
   using namespace oid;
@@ -204,6 +241,14 @@ void AddRegression(std::string_view name, AggregateTable* table) {
 }
 
 }  // namespace
+
+void RegisterMomentTransitions(RegistryBuilder* b) {
+  constexpr TypeOid kState = oid::kFloat8Array, kValue = oid::kFloat8;
+  b->Add("float8_accum", {kState, kValue}, kState, AdvanceMoments<Statistic::kMean>);
+  b->Add("float8_combine", {kState, kState}, kState, AdvanceMoments<Statistic::kMean>);
+  b->Add("float8_regr_accum", {kState, kValue, kValue}, kState, AdvanceMoments<Statistic::kSxy>);
+  b->Add("float8_regr_combine", {kState, kState}, kState, AdvanceMoments<Statistic::kSxy>);
+}
 
 void AddStatisticalAggregates(AggregateTable* table) {
   for (const TypeOid type : {oid::kFloat4, oid::kFloat8}) {

@@ -217,12 +217,14 @@ SqlResult<std::optional<int>> ComparePathDatetimes(PathDatetime a, PathDatetime 
           .WithHint("Use *_tz() function for time zone support.");
     }
     // A date beyond all timestamps is greater than any, whatever its offset.
-    const int64_t local = std::min(bare.date, kTimestampMax / kMicrosPerDay) * kMicrosPerDay + bare.time;
+    const int64_t local =
+        std::min(bare.date, kTimestampMax / kMicrosPerDay) * kMicrosPerDay + bare.time;
     bare.offset = options.zone_offset(bare.has_date ? std::optional(local) : std::nullopt);
   }
   // Times of day that are the same instant are told apart by their zones; timestamps are not.
   const auto key = [](const PathDatetime& v) {
-    return std::pair(__int128{v.date} * kMicrosPerDay + v.time - v.offset * kMicrosPerSecond, v.has_date ? 0 : -v.offset);
+    return std::pair(__int128{v.date} * kMicrosPerDay + v.time - v.offset * kMicrosPerSecond,
+                     v.has_date ? 0 : -v.offset);
   };
   return std::optional<int>(key(a) < key(b) ? -1 : key(b) < key(a) ? 1 : 0);
 }

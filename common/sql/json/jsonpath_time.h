@@ -11,8 +11,8 @@ namespace borealis::sql {
 
 struct PathDatetime {
   bool has_date = false, has_time = false, has_zone = false;
-  int64_t date = 0;  // days since 2000-01-01
-  int64_t time = 0;  // microseconds since midnight
+  int64_t date = 0;    // days since 2000-01-01
+  int64_t time = 0;    // microseconds since midnight
   int32_t offset = 0;  // seconds east of UTC
 
   std::string_view TypeName() const;
