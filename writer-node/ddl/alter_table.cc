@@ -40,6 +40,9 @@ SqlStatus DropColumn(Context& c, TableDescriptor* table, const AlterCommand& com
 SqlStatus DropConstraint(Context& c, TableDescriptor* table, const AlterCommand& command) {
   const auto found = RequireConstraint(table, command.name);
   if (!found.ok()) return SkipOrFail(c, found.status(), command.if_exists);
+  if (const TablePtr parent = c.catalog().FindTable((*found)->ref_table)) {
+    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *parent, "ALTER TABLE"));
+  }
   return DropPart(c, table, {Object::Kind::kConstraint, table->oid, (*found)->oid},
                   command.cascade);
 }

@@ -100,13 +100,18 @@ SqlStatus CheckNesting(const sql::Type& type) {
   return {"54001", "types can be nested at most " + std::to_string(kNestingMax) + " deep"};
 }
 
-SqlResult<sql::Type> ResolveColumnType(Context& c, const parser::ColumnDef& definition) {
-  SQL_ASSIGN_OR_RETURN(sql::Type type,
-                       binder::BindColumnType(definition.type, definition.collation, c.options()));
+SqlStatus RequireTypeUsage(const Context& c, const sql::Type& type) {
   const catalog::TypePtr user_type = c.catalog().FindTypeByOid(type.oid);
   if (user_type != nullptr && (c.access().On(*user_type) & catalog::kUsagePrivilege) == 0) {
     return catalog::PermissionDenied("type", user_type->name);
   }
+  return {};
+}
+
+SqlResult<sql::Type> ResolveColumnType(Context& c, const parser::ColumnDef& definition) {
+  SQL_ASSIGN_OR_RETURN(sql::Type type,
+                       binder::BindColumnType(definition.type, definition.collation, c.options()));
+  SQL_RETURN_IF_ERROR(RequireTypeUsage(c, type));
   return type;
 }
 

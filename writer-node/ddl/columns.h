@@ -9,6 +9,8 @@
 
 namespace borealis::ddl {
 
+// Fails with 42501 if the type is an enum or domain on which the role lacks USAGE.
+SqlStatus RequireTypeUsage(const Context& c, const sql::Type& type);
 // Returns the type that a definition names, which the role must be allowed to use.
 SqlResult<sql::Type> ResolveColumnType(Context& c, const parser::ColumnDef& definition);
 void SetColumnType(const sql::Type& type, ColumnDescriptor* column);

@@ -207,7 +207,10 @@ SqlStatus AddKeyConstraint(Context& c, TableDescriptor* table, IndexDescriptor i
   SQL_RETURN_IF_ERROR(CheckConstraintNameIsFree(*table, index.name));
   const TableDescriptor old = *table;
   const bool built = static_cast<bool>(index.id);
-  if (!built) index.id = NextIndexId(table);
+  if (!built) {
+    SQL_RETURN_IF_ERROR(c.access().RequireOnSchema(table->schema_oid, catalog::kCreatePrivilege));
+    index.id = NextIndexId(table);
+  }
   ConstraintDescriptor constraint;
   constraint.name = index.name;
   constraint.type = index.primary ? ConstraintType::kPrimaryKey : ConstraintType::kUnique;

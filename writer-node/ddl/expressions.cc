@@ -100,6 +100,21 @@ SqlStatus CheckImmutable(const sql::Expr& bound, RowExprUse use) {
   return message == nullptr || sql::IsImmutable(bound) ? SqlStatus() : SqlStatus("42P17", message);
 }
 
+// The name of a table, as a value, would follow neither its renames nor its columns.
+SqlStatus CheckNoWholeRow(const std::string& text, const RowExprTarget& target) {
+  bool whole_row = false;
+  RewriteReferences(text, [&](const Reference* r) {
+    whole_row |= target.table != nullptr &&
+                 r->Names(Reference::Kind::kColumn, "", target.table->name) &&
+                 target.table->FindColumn(r->name) == nullptr;
+  });
+  if (!whole_row) return {};
+  if (target.use == RowExprUse::kGenerated) {
+    return {"42P17", "cannot use whole-row variable in column generation expression"};
+  }
+  return sql::FeatureNotSupported("a whole-row reference in a constraint or index");
+}
+
 const parser::Constant* AsConstant(const parser::Expr& expr, parser::ConstantKind kind) {
   if (expr.kind != parser::ExprKind::kConstant) return nullptr;
   const auto* constant = static_cast<const parser::Constant*>(&expr);
@@ -127,6 +142,7 @@ SqlResult<StoredExpr> StoreExpr(Context& c, const parser::Expr& expr, const RowE
   SQL_RETURN_IF_ERROR(binder::BindRowExpr(expr, target, c.options()).status());
   StoredExpr out;
   out.sql = QualifyNames(c, parser::ExprText(expr, true));
+  SQL_RETURN_IF_ERROR(CheckNoWholeRow(out.sql, target));
   // Binding the text proves that the statements which use it later can.
   SQL_ASSIGN_OR_RETURN(out.bound, BindStored(c, out.sql, target));
   SQL_RETURN_IF_ERROR(CheckImmutable(*out.bound, target.use));

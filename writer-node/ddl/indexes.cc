@@ -225,6 +225,7 @@ SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement) {
   }
   SQL_RETURN_IF_ERROR(CheckMethod(statement));
   TableDescriptor table = *relation.table;
+  SQL_RETURN_IF_ERROR(c.access().RequireOnSchema(table.schema_oid, catalog::kCreatePrivilege));
   IndexDescriptor index;
   index.method = statement.method;
   index.unique = statement.unique;

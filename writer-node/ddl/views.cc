@@ -25,11 +25,12 @@ std::vector<QueryColumn> ColumnsOfView(const binder::BoundView& view) {
 }
 
 // Appends the query's columns from number `first` on; `names` replace the first of their names.
-SqlStatus AppendQueryColumns(const std::vector<QueryColumn>& columns,
+SqlStatus AppendQueryColumns(const Context& c, const std::vector<QueryColumn>& columns,
                              const std::vector<std::string>& names, size_t first,
                              TableDescriptor* table) {
   for (size_t i = first; i < columns.size(); ++i) {
     const std::string& name = i < names.size() ? names[i] : columns[i].name;
+    SQL_RETURN_IF_ERROR(RequireTypeUsage(c, columns[i].type));
     SQL_RETURN_IF_ERROR(AppendColumn(table, name, columns[i].type).status());
   }
   return {};
@@ -143,7 +144,8 @@ SqlStatus CreateView(Context& c, const parser::CreateViewStmt& statement) {
     SQL_RETURN_IF_ERROR(c.CheckNameIsFree(placement.schema, name.name, false).status());
     SQL_ASSIGN_OR_RETURN(view, NewRelation(c, placement, name.name, RelationKind::kView));
   }
-  SQL_RETURN_IF_ERROR(AppendQueryColumns(columns, statement.columns, view.columns.size(), &view));
+  SQL_RETURN_IF_ERROR(
+      AppendQueryColumns(c, columns, statement.columns, view.columns.size(), &view));
   bound.definition.rule_oid = view.view.rule_oid;
   view.view = std::move(bound.definition);
   view.options.clear();
@@ -177,7 +179,7 @@ SqlStatus CreateTableAs(Context& c, const parser::CreateTableAsStmt& statement, 
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, NewRelation(c, placement, name, kind));
   SQL_RETURN_IF_ERROR(SetOnCommit(c, statement.on_commit, &table));
   SQL_RETURN_IF_ERROR(SetOptions("table", statement.options, &table.options));
-  SQL_RETURN_IF_ERROR(AppendQueryColumns(columns, statement.columns, 0, &table));
+  SQL_RETURN_IF_ERROR(AppendQueryColumns(c, columns, statement.columns, 0, &table));
   AddRowId(&table);
   table.view = std::move(bound.definition);
   table.view.populated = statement.with_data || !statement.materialized;
