@@ -15,6 +15,19 @@ ExprPtr TargetDefault(Binder& binder, const BoundModify& modify, size_t position
   return binder.ColumnDefault(of_view != nullptr ? *of_view : modify.table->columns[position]);
 }
 
+ExprPtr BindRecordSource(Binder& binder, const parser::Assignment& assignment, Scope* scope) {
+  const size_t width = assignment.columns.size();
+  if (assignment.source == parser::Assignment::Source::kSubselect) {
+    return BindRowSubquery(binder, static_cast<const parser::SubqueryExpr&>(*assignment.value),
+                           width, scope, Clause::kSet);
+  }
+  ExprPtr row = binder.BindExpr(*assignment.value, scope, Clause::kSet);
+  if (row->args.size() != width) {
+    Fail("42601", "number of columns does not match number of values", assignment.value->location);
+  }
+  return row;
+}
+
 }  // namespace
 
 size_t TargetPosition(const catalog::TableDescriptor& table, const parser::TargetColumn& target) {
@@ -70,6 +83,8 @@ void RowAssigner::Assign(const parser::TargetColumn& target, ExprPtr value, int 
                         : sql::MakeColumn(static_cast<uint32_t>(modify_.old_columns[position].id),
                                           column.type());
     }
+    // A domain's constraints apply to the finished value, not to the steps on the way.
+    if (result->kind == sql::ExprKind::kDomainCheck) result->kind = sql::ExprKind::kRelabel;
     result = BindAssignment(binder_, std::move(result), column.name, target.path, std::move(value),
                             scope, clause, target.location);
   }
@@ -128,13 +143,11 @@ BoundAssignments BindAssignments(Binder& binder, const BoundModify& modify,
   BoundAssignments out;
   RowAssigner assigner(binder, modify);
   for (const parser::Assignment& assignment : list) {
-    if (!assignment.from_subselect) {
+    if (assignment.source == parser::Assignment::Source::kValue) {
       assigner.Assign(assignment.columns[0], *assignment.value, scope, Clause::kSet);
       continue;
     }
-    ExprPtr record =
-        BindRowSubquery(binder, static_cast<const parser::SubqueryExpr&>(*assignment.value),
-                        assignment.columns.size(), scope, Clause::kSet);
+    ExprPtr record = BindRecordSource(binder, assignment, scope);
     const int id = binder.NewColumn(nullptr, "subquery");
     for (size_t i = 0; i < assignment.columns.size(); ++i) {
       const parser::TargetColumn& target = assignment.columns[i];

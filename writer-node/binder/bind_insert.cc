@@ -1,5 +1,7 @@
 // Binds INSERT.
 #include <algorithm>
+#include <map>
+#include <utility>
 
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_query.h"
@@ -152,12 +154,17 @@ void BindSourceQuery(Binder& binder, const parser::InsertStmt& insert, Scope* sc
   RowAssigner assigner(binder, *out, insert.overriding);
   for (size_t i = 0; i < query->visible; ++i) {
     const parser::TargetColumn& target = targets.list()[i];
-    if (query->outputs[i].type.oid == sql::oid::kUnknown) {
+    if (OutputColumn& untyped = query->outputs[i]; untyped.type.oid == sql::oid::kUnknown) {
       sql::Type type = sql::BaseType(table.columns[TargetPosition(table, target)].type());
-      if (!target.path.empty()) {
-        type = target.path.back().field.empty() && sql::IsArrayType(type)
-                   ? sql::ElementType(type)
-                   : sql::Type{sql::oid::kText, -1};
+      if (!target.path.empty()) type = {sql::oid::kText, -1};
+      if (!target.path.empty() && untyped.expr != nullptr) {
+        // Only the assignment finds the type of the part, so it gets the literal itself.
+        const int location = location_of(i);
+        assigner.Assign(target, std::exchange(untyped.expr, sql::MakeNull(type)), location, scope,
+                        Clause::kValues);
+        untyped.type = type;
+        AddSourceColumn(binder, untyped.name, type, out);
+        continue;
       }
       TypeUnknownOutput(binder, query, i, std::move(type));
     }

@@ -70,12 +70,13 @@ std::vector<ViewTarget::Column> ViewTarget::Unfold(const catalog::TableDescripto
   }
   const std::string_view check = CheckOptionOf(view);
   FromPtr& item = query->from[0];
+  const catalog::Oid role = item->check_as;
   const std::vector<BoundColumn> shown = item->columns;
   const catalog::TablePtr under = item->view != nullptr ? item->view : item->table;
   const std::vector<Column> lower =
       under->is_view() ? Unfold(*under, item->query.get(), check_all || check == "cascaded", modify)
                        : TakeBase(std::move(item), modify);
-  levels_.push_back({under->oid, view.owner});
+  levels_.push_back({under->oid, role});
   for (size_t i = 0; under->is_view() && i < shown.size(); ++i) {
     stands_for_[shown[i].id] = sql::Clone(*lower[i].value);
   }

@@ -35,6 +35,19 @@ txn::AccessKind TargetLock(const planner::Plan& plan) {
                                                        : txn::AccessKind::kUpdate;
 }
 
+// Whether the error is about a row that the statement itself spells out. No newer snapshot changes
+// it, and running again would only take other values from sequences.
+bool RejectsGivenRow(const planner::Plan& plan, const SqlStatus& status) {
+  if (plan.root->kind != planner::NodeKind::kInsert || !plan.subplans.empty() ||
+      (status.sqlstate() != "23502" && status.sqlstate() != "23514")) {
+    return false;
+  }
+  const auto& insert = static_cast<const planner::Insert&>(*plan.root);
+  return insert.on_conflict != planner::ConflictAction::kUpdate &&
+         (insert.child->kind == planner::NodeKind::kResult ||
+          insert.child->kind == planner::NodeKind::kValues);
+}
+
 }  // namespace
 
 struct Execution::Impl {
@@ -93,6 +106,8 @@ struct Execution::Impl {
       auto check = state.txn().EnsureStrong();
       if (!check.ok()) return state.TxnError(check.status());
       if (*check == txn::Txn::StrongCheck::kStands) return Settle(status);
+      // The caller still checks the plan against the catalog at the strong snapshot.
+      if (RejectsGivenRow(*plan, status)) return status;
     }
     return SqlStatus("40001", "could not serialize access due to concurrent update")
         .WithDetail("The statement was overtaken by other transactions " +

@@ -20,7 +20,8 @@
 #include "common/sql/io.h"
 #include "common/testing/datadriven.h"
 #include "writer-node/binder/binder.h"
-#include "writer-node/catalog/ddl.h"
+#include "writer-node/binder/snapshot_lookup.h"
+#include "writer-node/ddl/testing/test_host.h"
 #include "writer-node/fake_storage/fake_storage.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/planner/planner.h"
@@ -50,11 +51,8 @@ class TestContext : public sql::SessionContext {
  public:
   TestContext(catalog::Catalog* catalog, txn::Txn* txn, catalog::SnapshotPtr snapshot)
       : catalog_(catalog), txn_(txn), snapshot_(std::move(snapshot)) {}
-  std::optional<std::string> RoleName(uint32_t oid) override {
-    auto role = snapshot_->FindRoleByOid(oid);
-    if (role == nullptr) return std::nullopt;
-    return role->name;
-  }
+  sql::CatalogLookup* Catalog() override { return &lookup_; }
+  std::vector<std::string> SearchPath(bool) override { return {"pg_catalog", "public"}; }
   int64_t TransactionTimestamp() override { return 762525296000000; }
   SqlResult<int64_t> NextVal(uint32_t oid) override {
     auto sequence = snapshot_->FindSequenceByOid(oid);
@@ -62,16 +60,12 @@ class TestContext : public sql::SessionContext {
     SQL_ASSIGN_OR_RETURN_BASE(int64_t v, catalog_->NextVal(txn_, *sequence));
     return v;
   }
-  std::optional<uint32_t> FindRelation(const std::vector<std::string>& name) override {
-    if (auto table = snapshot_->FindTable("public", name.back())) return table->oid;
-    if (auto sequence = snapshot_->FindSequence("public", name.back())) return sequence->oid;
-    return std::nullopt;
-  }
 
  private:
   catalog::Catalog* const catalog_;
   txn::Txn* const txn_;
   const catalog::SnapshotPtr snapshot_;
+  binder::SnapshotLookup lookup_{this, [this] { return snapshot_; }};
 };
 
 class TestSession {
@@ -156,28 +150,12 @@ class TestSession {
     return planner::MakePlan(std::move(bound));
   }
 
-  SqlStatus Ddl(const parser::Statement& statement, const std::string& text) {
-    txn_->BeginStatement();
-    SQL_ASSIGN_OR_RETURN_BASE(snapshot_, writer_->catalog.ForTxn(txn_.get()));
-    SQL_ASSIGN_OR_RETURN(auto bound, binder::BindDdl(statement, Options(text)));
-    catalog::Ddl ddl(&writer_->catalog, txn_.get());
-    Status status;
-    if (auto* table = std::get_if<catalog::NewTable>(&bound.action)) {
-      status = ddl.CreateTable(*table).status();
-    } else if (auto* index = std::get_if<catalog::NewIndex>(&bound.action)) {
-      status = ddl.CreateIndex(*index).status();
-    } else {
-      return SqlStatus("0A000", "not in this runner: " + bound.tag);
-    }
-    if (status.ok()) return {};
-    return SqlStatus(ddl.sqlstate(), status.message());
-  }
-
   SqlResult<std::string> RunStatement(const std::string& text, bool auto_commit) {
     SQL_ASSIGN_OR_RETURN(auto parsed, parser::Parse(text));
     if (parsed.size() != 1) return SqlStatus("42601", "one statement at a time");
-    if (binder::IsDdl(*parsed[0].statement)) {
-      SQL_RETURN_IF_ERROR(Ddl(*parsed[0].statement, text));
+    if (text.starts_with("CREATE")) {
+      txn_->BeginStatement();
+      SQL_RETURN_IF_ERROR(ddl::TestHost(&writer_->catalog, txn_.get()).Run(text).status());
       return std::string("OK\n");
     }
     // As a session does for an auto-commit statement: the plan comes from the newest catalog, so

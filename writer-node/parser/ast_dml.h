@@ -18,11 +18,16 @@ struct TargetColumn {
   int location = -1;
 };
 
-// SET a = value, or SET (a, b) = (SELECT ...). SET (a, b) = (1, 2) becomes two of the first form.
+// SET a = value, or several columns from one source. SET (a, b) = (1, 2) becomes two assignments.
 struct Assignment {
+  enum class Source : uint8_t {
+    kValue,
+    kRow,        // a RowExpr with a star, whose width only the binder knows
+    kSubselect,  // a SubqueryExpr
+  };
   std::vector<TargetColumn> columns;
   ExprPtr value;
-  bool from_subselect = false;  // the second form; `value` is a SubqueryExpr
+  Source source = Source::kValue;
 };
 
 // A column or an expression in the target of ON CONFLICT.

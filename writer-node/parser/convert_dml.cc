@@ -18,6 +18,17 @@ std::vector<TargetColumn> ConvertTargetColumns(Converter& converter, const ::Lis
   return out;
 }
 
+bool HasStarItem(const ::RowExpr* row) {
+  bool found = false;
+  ForEach<::Node>(row->args, [&found](const ::Node* item) {
+    const ::List* path = Tag(item) == T_ColumnRef       ? As<::ColumnRef>(item)->fields
+                         : Tag(item) == T_A_Indirection ? As<::A_Indirection>(item)->indirection
+                                                        : nullptr;
+    found |= path != nullptr && Tag(list_nth(path, Length(path) - 1)) == T_A_Star;
+  });
+  return found;
+}
+
 std::vector<Assignment> ConvertAssignments(Converter& converter, const ::List* list) {
   std::vector<Assignment> out;
   ForEach<::ResTarget>(list, [&](const ::ResTarget* target) {
@@ -25,20 +36,21 @@ std::vector<Assignment> ConvertAssignments(Converter& converter, const ::List* l
         Tag(target->val) == T_MultiAssignRef ? As<::MultiAssignRef>(target->val) : nullptr;
     if (multi == nullptr) {
       out.emplace_back().value = converter.Expression(target->val);
-    } else if (Tag(multi->source) == T_RowExpr) {
+    } else if (Tag(multi->source) == T_RowExpr && !HasStarItem(As<::RowExpr>(multi->source))) {
       const auto* row = As<::RowExpr>(multi->source);
       if (Length(row->args) != multi->ncolumns) {
         Fail("42601", "number of columns does not match number of values", row->location);
       }
       out.emplace_back().value = converter.Expression(list_nth(row->args, multi->colno - 1));
-    } else if (Tag(multi->source) != T_SubLink ||
-               As<::SubLink>(multi->source)->subLinkType != EXPR_SUBLINK) {
+    } else if (Tag(multi->source) != T_RowExpr &&
+               (Tag(multi->source) != T_SubLink ||
+                As<::SubLink>(multi->source)->subLinkType != EXPR_SUBLINK)) {
       Fail("0A000",
            "source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression",
            converter.Expression(multi->source)->location);
     } else if (multi->colno == 1) {
       out.emplace_back().value = converter.Expression(multi->source);
-      out.back().from_subselect = true;
+      out.back().source = Tag(multi->source) == T_RowExpr ? Assignment::Source::kRow : Assignment::Source::kSubselect;
     }
     out.back().columns.push_back(ConvertTargetColumn(converter, target));
   });
