@@ -110,7 +110,8 @@ std::vector<IndexId> InferArbiters(const TableRules& rules, const ConflictTarget
   return out;
 }
 
-IndexId NamedArbiter(const catalog::TableDescriptor& table, const std::string& name) {
+IndexId NamedArbiter(Binder& binder, const BoundModify& insert, const std::string& name) {
+  const catalog::TableDescriptor& table = *insert.table;
   const catalog::ConstraintDescriptor* constraint = table.FindConstraint(name);
   if (constraint == nullptr) {
     Fail("42704", "constraint \"" + name + "\" for table \"" + table.name + "\" does not exist");
@@ -118,6 +119,11 @@ IndexId NamedArbiter(const catalog::TableDescriptor& table, const std::string& n
   if (constraint->type != catalog::ConstraintType::kPrimaryKey &&
       constraint->type != catalog::ConstraintType::kUnique) {
     Fail("42809", "constraint in ON CONFLICT clause has no associated index");
+  }
+  // Whether there is a conflict tells something about these columns.
+  if (insert.view == nullptr) {
+    binder.statement()->privileges.push_back(
+        {table.oid, binder.check_as_, kNeedsSelect, constraint->columns});
   }
   return constraint->index;
 }
@@ -145,7 +151,7 @@ void BindConflictClause(Binder& binder, const parser::OnConflict& conflict, Scop
   }
   out->arbiters = conflict.constraint.empty()
                       ? InferArbiters(out->rules->at(out->table->id), target)
-                      : std::vector{NamedArbiter(*out->table, conflict.constraint)};
+                      : std::vector{NamedArbiter(binder, *out, conflict.constraint)};
   for (const IndexId index : out->arbiters) {
     if (!out->table->FindIndex(index)->deferrable) continue;
     Fail("55000",

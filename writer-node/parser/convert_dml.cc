@@ -50,7 +50,8 @@ std::vector<Assignment> ConvertAssignments(Converter& converter, const ::List* l
            converter.Expression(multi->source)->location);
     } else if (multi->colno == 1) {
       out.emplace_back().value = converter.Expression(multi->source);
-      out.back().source = Tag(multi->source) == T_RowExpr ? Assignment::Source::kRow : Assignment::Source::kSubselect;
+      out.back().source = Tag(multi->source) == T_RowExpr ? Assignment::Source::kRow
+                                                          : Assignment::Source::kSubselect;
     }
     out.back().columns.push_back(ConvertTargetColumn(converter, target));
   });
