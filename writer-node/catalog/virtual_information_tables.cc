@@ -244,9 +244,14 @@ void Domains(RowMaker& rows) {
   }
 }
 
+bool IsUsableComposite(const RowMaker& rows, const TableDescriptor& type) {
+  return type.kind == RelationKind::kComposite &&
+         (rows.ActsAs(type.owner) || rows.Holds(sql::ObjectClass::kType, type.RowTypeOid(), "U"));
+}
+
 void UserDefinedTypes(RowMaker& rows) {
   for (const auto& [id, type] : rows.catalog().tables()) {
-    if (type->kind != RelationKind::kComposite) continue;
+    if (!IsUsableComposite(rows, *type)) continue;
     rows.Add().Named("user_defined_type", type->schema, type->name);
     rows.Str("user_defined_type_category", "STRUCTURED").YesNo("is_instantiable", true);
   }
@@ -254,7 +259,7 @@ void UserDefinedTypes(RowMaker& rows) {
 
 void Attributes(RowMaker& rows) {
   for (const auto& [id, type] : rows.catalog().tables()) {
-    if (type->kind != RelationKind::kComposite) continue;
+    if (!IsUsableComposite(rows, *type)) continue;
     for (const ColumnDescriptor& field : VisibleColumns(*type)) {
       const int16_t number = type->AttNum(field.id);
       rows.Add().Named("udt", type->schema, type->name).Str("attribute_name", field.name);

@@ -95,6 +95,11 @@ SqlStatus CollationFor(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return name ? ReturnText(DisplayName(*name), out) : SqlStatus();
 }
 
+// No access is counted, as in PostgreSQL with track_counts off.
+SqlStatus ScanCount(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  return ReturnInt(0, out);
+}
+
 // Serves the questions about features that are never on: row security and JIT compilation.
 SqlStatus Inactive(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return ReturnBool(false, out);
@@ -116,6 +121,7 @@ void RegisterPropertyFunctions(RegistryBuilder* b) {
   b->Stable("pg_relation_is_publishable", {kRegclass}, kBool, IsPublishable);
   b->Volatile("pg_sequence_last_value", {kRegclass}, kInt8, SequenceLastValue);
   b->Stable("pg_collation_for", {kAny}, kText, CollationFor).strict = false;
+  b->Stable("pg_stat_get_numscans", {kOid}, kInt8, ScanCount);
   b->Stable("row_security_active", {kRegclass}, kBool, Inactive);
   b->Volatile("pg_jit_available", {}, kBool, Inactive);
 }
