@@ -82,6 +82,19 @@ SqlStatus NothingToDrop(const Context& c, const parser::RelationName& name, Obje
           KindName(kind) + " " + Quoted(name.name) + " does not exist"};
 }
 
+// Release 0.1 let a sequence go while defaults other than a serial column's named it; they then
+// used the next sequence of that name. Its database does so for as long as it keeps 0.1's open
+// rights.
+bool MayLeaveDefaultsBehind(const catalog::CatalogSnapshot& catalog, const Object& object) {
+  if (object.kind != Object::Kind::kSequence || catalog.database().enforce_privileges) return false;
+  const TableId sequence = catalog.FindSequenceByOid(object.oid)->id;
+  return std::ranges::all_of(DependentsOf(catalog, object), [&](const Dependent& dependent) {
+    const Object& user = dependent.object;
+    return user.kind == Object::Kind::kDefault &&
+           catalog.FindTableByOid(user.oid)->FindColumn(ColumnId(user.part))->sequence != sequence;
+  });
+}
+
 }  // namespace
 
 SqlStatus Drop(Context& c, const parser::DropStmt& statement) {
@@ -103,6 +116,13 @@ SqlStatus Drop(Context& c, const parser::DropStmt& statement) {
     if (!statement.if_exists) return missing;
     c.Notice("00000", missing.message() + ", skipping");
   }
+  std::vector<catalog::SequencePtr> unchecked;
+  std::erase_if(objects, [&](const Object& object) {
+    if (statement.cascade || !MayLeaveDefaultsBehind(c.catalog(), object)) return false;
+    unchecked.push_back(c.catalog().FindSequenceByOid(object.oid));
+    return true;
+  });
+  for (const catalog::SequencePtr& sequence : unchecked) SQL_RETURN_IF_ERROR(c.Remove(*sequence));
   return DropObjects(c, objects, statement.cascade);
 }
 
