@@ -201,7 +201,7 @@ TEST(ParserTest, DeepStatementsAreRefused) {
   for (int i = 0; i < 200000; ++i) sum += "+1";
   EXPECT_EQ(Parse(sum).sqlstate(), "54001");
   std::string unions = "SELECT 1";
-  for (int i = 0; i < 20000; ++i) unions += " UNION ALL SELECT 1";
+  for (int i = 0; i < 20000; ++i) unions += " EXCEPT ALL SELECT 1";
   EXPECT_EQ(Parse(unions).sqlstate(), "54001");
   EXPECT_EQ(Parse("SELECT " + std::string(100000, '(')).sqlstate(), "54001");
   EXPECT_EQ(Parse("SELECT " + std::string(100000, '-') + "1").sqlstate(), "00000");  // a comment
