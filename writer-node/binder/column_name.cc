@@ -1,63 +1,78 @@
 // Names the output columns that have no alias.
+#include <string>
+
 #include "writer-node/binder/binder_impl.h"
 
 namespace borealis::binder {
+namespace {
 
-std::string ColumnNameOf(const parser::Expr& e) {
+struct DerivedName {
+  std::string text = "?column?";
+  bool weak = true;  // an enclosing cast or CASE gives its own name instead
+};
+
+DerivedName DeriveName(const parser::Expr& e);
+
+DerivedName SubqueryName(const parser::SubqueryExpr& subquery) {
+  if (subquery.subquery_kind == parser::SubqueryKind::kExists) return {"exists", false};
+  if (subquery.subquery_kind == parser::SubqueryKind::kArray) return {"array", false};
+  if (subquery.subquery_kind != parser::SubqueryKind::kScalar) return {};
+  const parser::SelectStmt* first = subquery.select.get();
+  while (first->left != nullptr) first = first->left.get();
+  if (!first->values.empty()) return {"column1", false};
+  if (first->targets.size() != 1) return {};
+  const parser::Target& target = first->targets[0];
+  return {target.name.empty() ? DeriveName(*target.expr).text : target.name, false};
+}
+
+DerivedName DeriveName(const parser::Expr& e) {
   using parser::ExprKind;
   switch (e.kind) {
     case ExprKind::kColumnRef: {
-      auto& ref = static_cast<const parser::ColumnRef&>(e);
-      return ref.name.empty() ? "?column?" : ref.name.back();
+      const auto& ref = static_cast<const parser::ColumnRef&>(e);
+      return ref.name.empty() ? DerivedName() : DerivedName{ref.name.back(), false};
     }
     case ExprKind::kFunction:
-      return static_cast<const parser::FunctionCall&>(e).name.back();
+      return {static_cast<const parser::FunctionCall&>(e).name.back(), false};
     case ExprKind::kCast: {
-      // The outermost type, unless what is cast has a name of its own.
-      auto& cast = static_cast<const parser::CastExpr&>(e);
-      const parser::Expr* arg = cast.arg.get();
-      while (arg->kind == ExprKind::kCast) {
-        arg = static_cast<const parser::CastExpr&>(*arg).arg.get();
-      }
-      const std::string inner = ColumnNameOf(*arg);
-      return inner == "?column?" || arg->kind == ExprKind::kCase ? cast.type.names.back() : inner;
+      const auto& cast = static_cast<const parser::CastExpr&>(e);
+      const DerivedName inner = DeriveName(*cast.arg);
+      return inner.weak ? DerivedName{cast.type.names.back()} : inner;
     }
     case ExprKind::kCollate:
-      return ColumnNameOf(*static_cast<const parser::CollateExpr&>(e).arg);
-    case ExprKind::kField:
-      return static_cast<const parser::FieldExpr&>(e).name;
+      return DeriveName(*static_cast<const parser::CollateExpr&>(e).arg);
+    case ExprKind::kField: {
+      const auto& field = static_cast<const parser::FieldExpr&>(e);
+      return field.star ? DeriveName(*field.arg) : DerivedName{field.name, false};
+    }
     case ExprKind::kSubscript:
-      return ColumnNameOf(*static_cast<const parser::SubscriptExpr&>(e).arg);
+      return DeriveName(*static_cast<const parser::SubscriptExpr&>(e).arg);
     case ExprKind::kCase: {
-      auto& c = static_cast<const parser::CaseExpr&>(e);
-      const std::string inner = c.otherwise == nullptr ? "?column?" : ColumnNameOf(*c.otherwise);
-      return inner == "?column?" ? "case" : inner;
+      const parser::ExprPtr& otherwise = static_cast<const parser::CaseExpr&>(e).otherwise;
+      const DerivedName inner = otherwise == nullptr ? DerivedName() : DeriveName(*otherwise);
+      return inner.weak ? DerivedName{"case"} : inner;
     }
     case ExprKind::kCoalesce:
-      return "coalesce";
+      return {"coalesce", false};
     case ExprKind::kMinMax:
-      return static_cast<const parser::MinMaxExpr&>(e).greatest ? "greatest" : "least";
+      return {static_cast<const parser::MinMaxExpr&>(e).greatest ? "greatest" : "least", false};
     case ExprKind::kNullIf:
-      return "nullif";
+      return {"nullif", false};
     case ExprKind::kArray:
-      return "array";
+      return {"array", false};
     case ExprKind::kRow:
-      return "row";
-    case ExprKind::kSubquery: {
-      auto& s = static_cast<const parser::SubqueryExpr&>(e);
-      if (s.subquery_kind == parser::SubqueryKind::kExists) return "exists";
-      if (s.subquery_kind == parser::SubqueryKind::kArray) return "array";
-      if (s.subquery_kind != parser::SubqueryKind::kScalar) return "?column?";
-      const parser::SelectStmt* first = s.select.get();
-      while (first->left != nullptr) first = first->left.get();
-      if (!first->values.empty()) return "column1";
-      if (first->targets.size() != 1) return "?column?";
-      const parser::Target& target = first->targets[0];
-      return target.name.empty() ? ColumnNameOf(*target.expr) : target.name;
-    }
+      return {"row", false};
+    case ExprKind::kSubquery:
+      return SubqueryName(static_cast<const parser::SubqueryExpr&>(e));
     default:
-      return "?column?";
+      return {};
   }
+}
+
+}  // namespace
+
+std::string ColumnNameOf(const parser::Expr& expr) {
+  return DeriveName(expr).text;
 }
 
 }  // namespace borealis::binder
