@@ -11,15 +11,13 @@ namespace borealis::binder {
 namespace {
 
 // The parser bounds the depth of one text, but views and WITH queries nest texts.
-constexpr uintptr_t kBindStackBytesMax = 1u << 20;
+constexpr size_t kBindStackBytesMax = 1u << 20;
 // Views that each use another one twice double in size at each level.
 constexpr int kColumnIdsMax = 1 << 20;
 constexpr size_t kOutputsMax = 1664;
 
 void CheckStatementSize(Binder& binder) {
-  const auto here = reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
-  binder.stack_top_ = std::max(binder.stack_top_, here);
-  if (binder.stack_top_ - here > kBindStackBytesMax) Fail("54001", "stack depth limit exceeded");
+  ReserveStack(binder, 0);
   // Counts the query itself, which may have no columns.
   if (binder.NewColumn(nullptr, "") > kColumnIdsMax) {
     Fail("54001", "statement too complex: too many queries and columns");
@@ -211,6 +209,15 @@ void BindLimit(Binder& binder, const parser::SelectStmt& select, Scope* scope, Q
 }
 
 }  // namespace
+
+size_t ReserveStack(Binder& binder, size_t bytes) {
+  const auto here = reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
+  binder.stack_top_ = std::max(binder.stack_top_, here);
+  const size_t used = binder.stack_top_ - here;
+  if (used + bytes > kBindStackBytesMax) Fail("54001", "stack depth limit exceeded");
+  binder.stack_peak_ = std::max(binder.stack_peak_, used + bytes);
+  return used;
+}
 
 int OutputAtOrdinal(const parser::Expr& expr, const char* clause, size_t columns) {
   if (expr.kind != parser::ExprKind::kConstant) return -1;

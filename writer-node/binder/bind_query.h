@@ -14,6 +14,9 @@ namespace borealis::binder {
 QueryPtr BindQuery(Binder& binder, const parser::SelectStmt& select, Scope* outer,
                    bool keep_unknown, CteEntry* recursive);
 void BindOrderBy(Binder& binder, const parser::SelectStmt& select, Scope* scope, Query* query);
+// Returns how much stack the binder uses here; 54001 if `bytes` more would be too much. Later walks
+// of the statement nest as the binder does, so this bounds them as well.
+size_t ReserveStack(Binder& binder, size_t bytes);
 // Returns the output that an integer constant stands for, or -1 if `expr` is no constant.
 int OutputAtOrdinal(const parser::Expr& expr, const char* clause, size_t columns);
 // Returns the one output of that name, or -1. 42702 if they differ.

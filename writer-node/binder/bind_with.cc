@@ -131,6 +131,8 @@ void BindCte(Binder& binder, CteEntry* entry) {
   const parser::CommonTable& table = *entry->table;
   const int effects = binder.volatile_calls_ + binder.locking_clauses_;
   entry->state = CteEntry::State::kBinding;
+  const size_t stack_before = ReserveStack(binder, 0);
+  const size_t peak_before = std::exchange(binder.stack_peak_, stack_before);
   binder.open_ctes_.push_back(entry);
   if (const parser::SelectStmt* select = SelectOfCte(table)) {
     BindCteQuery(binder, *select, entry);
@@ -140,6 +142,8 @@ void BindCte(Binder& binder, CteEntry* entry) {
     entry->columns = ColumnsOfCte(table, returning, returning.size());
   }
   binder.open_ctes_.pop_back();
+  entry->stack_bytes = binder.stack_peak_ - stack_before;
+  binder.stack_peak_ = std::max(binder.stack_peak_, peak_before);
   entry->state = CteEntry::State::kBound;
   entry->may_inline = entry->bound->modify == nullptr && entry->self_reference == nullptr &&
                       effects == binder.volatile_calls_ + binder.locking_clauses_ &&
@@ -194,6 +198,7 @@ size_t ReadWorkTable(Binder& binder, CteEntry* entry, int location, From* from) 
 
 void ReadCte(Binder& binder, CteEntry* entry, int location, From* from) {
   const parser::CommonTable& table = *entry->table;
+  ReserveStack(binder, entry->stack_bytes);  // it is planned and run from here
   from->columns = entry->columns;
   if (entry->bound->modify != nullptr && entry->columns.empty()) {
     Fail("0A000", "WITH query \"" + table.name + "\" does not have a RETURNING clause", location);

@@ -101,6 +101,7 @@ struct CteEntry {
   Scope* scope = nullptr;  // what its body sees
   CommonTable* bound = nullptr;
   std::vector<BoundColumn> columns;  // without ids
+  size_t stack_bytes = 0;            // that binding it took, with the WITH queries that it reads
   bool may_inline = false;
   int references = 0;
   From* reader = nullptr;  // the last of them
@@ -278,6 +279,7 @@ class Binder {
   std::map<int, sql::TypeOid> named_types_;     // by location
   int locking_clauses_ = 0;
   uintptr_t stack_top_ = 0;
+  size_t stack_peak_ = 0;
   std::set<int> unstarred_;  // columns that "*" leaves out
   std::vector<const CteEntry*> open_ctes_;
   std::list<Scope> with_scopes_;

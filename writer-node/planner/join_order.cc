@@ -24,7 +24,7 @@ constexpr double kEarlyEndShare = 0.1;
 constexpr double kEstimateMax = 1e18;
 constexpr size_t kFirstLeavesMax = 6;
 constexpr size_t kSearchedLeavesMax = 24;  // beyond that, the first connected leaf is next
-constexpr int kEstimateDepthMax = 3;       // of nested products that are searched twice
+constexpr int kEstimateDepthMax = 2;       // of nested products that are searched twice
 
 Estimate EstimateQuery(Planner& planner, const binder::Query& query);
 

@@ -275,6 +275,15 @@ TEST(PlannerTest, AccessedTablesHaveRowsInUse) {
   EXPECT_EQ(accessed("SELECT 1 FROM p, pg_class FOR UPDATE OF p"), (Names{"p"}));
 }
 
+TEST(PlannerTest, ALongChainOfWithQueriesIsTooDeep) {
+  const TestCatalog catalog;
+  std::string text = "WITH c0 AS (SELECT 1)";
+  for (int i = 0; i < 20000; ++i) {
+    text += ", c" + std::to_string(i + 1) + " AS (TABLE c" + std::to_string(i) + ")";
+  }
+  EXPECT_EQ(PlanOf(text + " TABLE c20000", catalog).sqlstate(), "54001");
+}
+
 struct DeepCase {
   const TestCatalog* catalog;
   std::string text;
