@@ -89,33 +89,29 @@ SqlStatus CopyParser::TakeText(ByteView bytes, bool at_end) {
 SqlResult<std::optional<CopyParser::LineEnd>> CopyParser::EndAtNewline(size_t at, bool at_end) {
   Newline found = Newline::kLf;
   if (buffer_[at] == '\r') {
-    const bool may_pair = newline_ == Newline::kUnknown || newline_ == Newline::kCrLf;
+    const bool may_pair = newline_ != Newline::kCr;
     if (may_pair && at + 1 == buffer_.size() && !at_end) return std::optional<LineEnd>();
     found = may_pair && buffer_[at + 1] == '\n' ? Newline::kCrLf : Newline::kCr;
   }
   if (newline_ == Newline::kUnknown) newline_ = found;
-  if (found != newline_) return StrayNewline(buffer_[at], csv());
+  // Unlike PostgreSQL, LF and CRLF may be mixed, as release 0.1 accepted that.
+  if ((found == Newline::kCr) != (newline_ == Newline::kCr))
+    return StrayNewline(buffer_[at], csv());
   return std::optional(LineEnd{at, at + (found == Newline::kCrLf ? 2 : 1)});
 }
 
 // Requires "\." at `at`, and after it two more bytes or the end of the data. In CSV anything but a
 // newline after it makes it data.
 SqlResult<bool> CopyParser::IsEndMarker(size_t at) const {
-  ByteView rest = ByteView(buffer_).substr(at + 2);
+  const ByteView rest = ByteView(buffer_).substr(at + 2);
   if (rest.empty()) return true;
-  const auto mismatch = [] {
-    return BadCopyFormat("end-of-copy marker does not match previous newline style");
-  };
-  if (newline_ == Newline::kCrLf) {
-    if (rest[0] == '\n' && !csv()) return mismatch();
-    rest = rest[0] == '\r' ? rest.substr(1) : ByteView();
-  }
-  if (rest.empty() || (rest[0] != '\r' && rest[0] != '\n')) {
+  if (newline_ != Newline::kCr && rest.starts_with("\r\n")) return true;
+  if (rest[0] != '\r' && rest[0] != '\n') {
     if (csv()) return false;
     return BadCopyFormat("end-of-copy marker corrupt");
   }
   if (newline_ != Newline::kUnknown && (rest[0] == '\r') != (newline_ == Newline::kCr)) {
-    return mismatch();
+    return BadCopyFormat("end-of-copy marker does not match previous newline style");
   }
   return true;
 }
