@@ -117,9 +117,10 @@ SqlStatus TextToTimestamp(CallInfo& call, const Datum* a, size_t, Datum* out) {
 }  // namespace
 
 SqlResult<std::vector<TemplateItem>> ParseTemplate(std::string_view text) {
-  constexpr size_t kTemplateBytesMax = 64 << 10;  // bounds the time without a cancellation check
+  // The limit bounds the time, as nothing here can be canceled.
+  constexpr size_t kTemplateBytesMax = 256 << 10;
   if (text.size() > kTemplateBytesMax) {
-    return SqlStatus("54000", "a date/time template may have at most 65536 bytes");
+    return SqlStatus("54000", "a date/time template may have at most 256 kB");
   }
   std::vector<TemplateItem> items;
   while (!text.empty()) {

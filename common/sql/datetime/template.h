@@ -62,7 +62,7 @@ struct TemplateItem {
 inline constexpr std::string_view kRomanMonths[] = {"I",   "II",   "III", "IV", "V",  "VI",
                                                     "VII", "VIII", "IX",  "X",  "XI", "XII"};
 
-// The items borrow from `text`. Fails with 54000 for a template over 64 kB.
+// The items borrow from `text`. Fails with 54000 for a template over 256 kB.
 SqlResult<std::vector<TemplateItem>> ParseTemplate(std::string_view text);
 
 // Formats a finite timestamp; with a zone, it is an instant that is shown as local time there.
