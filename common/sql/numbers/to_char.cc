@@ -238,13 +238,7 @@ std::string Print(const char* format, int precision, double v) {
   return out;
 }
 
-SqlResult<std::string> FormatExact(const Numeric& value, std::string_view format) {
-  SQL_ASSIGN_OR_RETURN(NumberFormat f, ParseFormat(format));
-  return Write(f, value, f.fraction, false);
-}
-
-SqlResult<std::string> FormatFloat(double value, int digits, std::string_view format) {
-  SQL_ASSIGN_OR_RETURN(NumberFormat f, ParseFormat(format));
+SqlResult<std::string> FormatFloat(double value, int digits, NumberFormat f) {
   if (f.Has({Mark::kExponent}) && std::isfinite(value)) {
     return (std::signbit(value) ? "-" : " ") + Print("%.*e", f.fraction, std::fabs(value));
   }
@@ -258,6 +252,20 @@ SqlResult<std::string> FormatFloat(double value, int digits, std::string_view fo
   return Write(f, number, precise, text[0] == '-');
 }
 
+SqlResult<std::string> FormatValue(TypeOid type, const Datum& value, std::string_view format) {
+  SQL_ASSIGN_OR_RETURN(NumberFormat f, ParseFormat(format));
+  if (type == oid::kFloat4 || type == oid::kFloat8) {
+    return FormatFloat(value.double_value(), type == oid::kFloat4 ? 6 : 15, std::move(f));
+  }
+  // In scientific notation PostgreSQL rounds an integer half to even, but a bigint away from zero.
+  if (type == oid::kInt4 && f.Has({Mark::kExponent})) {
+    return FormatFloat(static_cast<double>(value.int_value()), 15, std::move(f));
+  }
+  const Numeric exact =
+      type == oid::kNumeric ? value.numeric_value() : Numeric::FromInt(value.int_value());
+  return Write(f, exact, f.fraction, false);
+}
+
 }  // namespace
 }  // namespace borealis::sql::number_format
 
@@ -268,17 +276,9 @@ void RegisterNumberFormatting(RegistryBuilder* builder) {
   for (const TypeOid type : {kInt4, kInt8, kNumeric, kFloat4, kFloat8}) {
     builder->Stable(
         "to_char", {type, kText}, kText, SQL_BODY {
-          const std::string_view format = a[1].string_value();
-          const DatumKind kind = a[0].kind();
           SQL_ASSIGN_OR_RETURN(
               const std::string text,
-              kind == DatumKind::kDouble
-                  ? number_format::FormatFloat(a[0].double_value(),
-                                               call.function.args[0] == kFloat4 ? 6 : 15, format)
-                  : number_format::FormatExact(kind == DatumKind::kInt
-                                                   ? Numeric::FromInt(a[0].int_value())
-                                                   : a[0].numeric_value(),
-                                               format));
+              number_format::FormatValue(call.function.args[0], a[0], a[1].string_value()));
           *out = Datum::String(text);
           return {};
         });
