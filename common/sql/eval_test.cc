@@ -39,6 +39,7 @@ class TestCatalog : public CatalogLookup {
   SqlResult<std::vector<ObjectAddress>> References(std::string_view, uint32_t) override {
     return std::vector<ObjectAddress>();
   }
+  std::optional<std::vector<int>> WritableColumns(uint32_t) override { return std::nullopt; }
   std::optional<int64_t> DatabaseBytes(uint32_t) override { return std::nullopt; }
   std::optional<bool> HasPrivilege(uint32_t, ObjectClass, uint32_t, int, char, bool) override {
     return std::nullopt;

@@ -9,11 +9,7 @@ import re
 import sys
 
 BUILDERS = ("TypeBuilder", "RegistryBuilder")
-# Entry points whose names do not start with "Register".
-ADD_FAMILIES = "AddLocks"
-ENTRY_POINT = re.compile(
-    rf"^void (Register(?!All\b)\w+|{ADD_FAMILIES})\((\w+)\* \w+\) \{{", re.MULTILINE
-)
+ENTRY_POINT = re.compile(r"^void (Register(?!All\b)\w+)\((\w+)\* \w+\) \{", re.MULTILINE)
 ANONYMOUS_NAMESPACE = re.compile(r"^namespace \{$.*?^\}  // namespace$", re.MULTILINE | re.DOTALL)
 
 
