@@ -18,6 +18,8 @@ TARGETS = {
     "obs_http_fuzz": ["common/obs/http.cc"],
     "wire_entry_fuzz": ["common/wire"],
     "sql_codec_fuzz": ["common/sql"],
+    "sql_text_fuzz": ["common/sql/datetime", "common/sql/regex"],
+    "sql_json_fuzz": ["common/sql/json"],
     "raft_codec_fuzz": ["storage-node/raft/message_codec.cc", "storage-node/raft/types.h"],
     "log_recovery_fuzz": ["storage-node/log"],
     "apply_state_fuzz": ["storage-node/apply", "storage-node/certifier", "common/wire"],
@@ -25,10 +27,10 @@ TARGETS = {
     "scrub_progress_fuzz": ["storage-node/replica/scrub_progress.cc"],
     "catalog_descriptors_fuzz": ["writer-node/catalog/encoding.cc", "writer-node/catalog/descriptors.h"],
     "pgwire_messages_fuzz": ["writer-node/pgwire/messages.cc", "writer-node/pgwire/scram.cc"],
-    "copy_fuzz": ["writer-node/executor/copy_parse.cc"],
+    "copy_fuzz": ["writer-node/executor/copy_parse.cc", "writer-node/executor/copy_parse_binary.cc"],
 }
 # Decoders that no target names, and the one by which they are reached or of which they consist.
-COVERED_BY = {"DecodeColumns": "DecodeKeyColumn", "DecodeKey": "DecodeKeyColumn"}
+COVERED_BY = {"DecodeNumber": "DecodeTable", "DecodeColumns": "DecodeKeyColumn", "DecodeKey": "DecodeKeyColumn"}
 
 
 def decoders_in(pattern):
