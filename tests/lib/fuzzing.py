@@ -26,6 +26,7 @@ TARGETS = {
     "mvcc_key_fuzz": ["storage-node/mvcc/key_format.h", "storage-node/mvcc/state_format.h"],
     "scrub_progress_fuzz": ["storage-node/replica/scrub_progress.cc"],
     "catalog_descriptors_fuzz": ["writer-node/catalog/encoding.cc", "writer-node/catalog/descriptors.h"],
+    "view_definition_fuzz": ["writer-node/catalog/view_definition.cc"],
     "pgwire_messages_fuzz": ["writer-node/pgwire/messages.cc", "writer-node/pgwire/scram.cc"],
     "copy_fuzz": ["writer-node/executor/copy_parse.cc", "writer-node/executor/copy_parse_binary.cc"],
 }
