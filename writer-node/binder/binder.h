@@ -14,7 +14,6 @@
 
 #include "common/sql/error.h"
 #include "writer-node/binder/bound.h"
-#include "writer-node/binder/bound_ddl.h"
 #include "writer-node/catalog/snapshot.h"
 #include "writer-node/parser/ast.h"
 
