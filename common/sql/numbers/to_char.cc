@@ -196,6 +196,7 @@ SqlResult<std::string> Roman(const Numeric& value, bool small, bool fill) {
   static constexpr std::pair<int, std::string_view> kParts[] = {
       {1000, "M"}, {900, "CM"}, {500, "D"}, {400, "CD"}, {100, "C"}, {90, "XC"}, {50, "L"},
       {40, "XL"},  {10, "X"},   {9, "IX"},  {5, "V"},    {4, "IV"},  {1, "I"}};
+  if (!value.is_finite()) return value.ToInt64("integer").status();
   const Numeric whole = value.Round(0);
   if (Numeric::Compare(whole, Numeric::FromInt(1)) < 0 ||
       Numeric::Compare(whole, Numeric::FromInt(3999)) > 0) {
