@@ -3,6 +3,7 @@
 #include "common/sql/regex/regex.h"
 #include "common/sql/text/ascii.h"
 #include "common/sql/text/utf8.h"
+#include "common/sql/work_meter.h"
 
 namespace borealis::sql {
 namespace {
@@ -191,13 +192,16 @@ SqlStatus RegexpInstr(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 // Expands "\1" to "\9", "\&" and "\\". Any other backslash stands for itself.
 SqlStatus AppendReplacement(std::string_view replacement, const MatchCursor& cursor,
                             std::string* out) {
-  for (size_t i = 0; i < replacement.size(); ++i) {
-    const char next =
-        replacement[i] == '\\' && i + 1 < replacement.size() ? replacement[i + 1] : '0';
+  while (!replacement.empty()) {
+    const std::string_view plain = replacement.substr(0, replacement.find('\\'));
+    SQL_RETURN_IF_ERROR(AppendText(plain, out));
+    replacement.remove_prefix(plain.size());
+    if (replacement.empty()) break;
+    const char next = replacement.size() > 1 ? replacement[1] : '\0';
     const bool group = next == '&' || (next >= '1' && next <= '9');
-    SQL_RETURN_IF_ERROR(AppendText(
-        group ? cursor.TextOf(next == '&' ? 0 : next - '0') : replacement.substr(i, 1), out));
-    if (group || next == '\\') ++i;
+    SQL_RETURN_IF_ERROR(
+        AppendText(group ? cursor.TextOf(next == '&' ? 0 : next - '0') : "\\", out));
+    replacement.remove_prefix(group || next == '\\' ? 2 : 1);
   }
   return {};
 }
@@ -222,11 +226,13 @@ SqlStatus RegexpReplace(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   const bool with_groups = replacement.find('\\') != std::string_view::npos;
   std::string result;
   size_t copied = 0;
+  WorkMeter meter(call.context.session);
   for (int64_t number = 1; only == 0 || number <= only; ++number) {
     SQL_ASSIGN_OR_RETURN(const bool found, cursor.Next(with_groups));
     if (!found) break;
     if (number < only) continue;
     result += text.substr(copied, cursor.capture(0).begin - copied);
+    SQL_RETURN_IF_ERROR(meter.Spend(replacement.size() / (with_groups ? 1 : 64)));
     SQL_RETURN_IF_ERROR(AppendReplacement(replacement, cursor, &result));
     copied = cursor.capture(0).end;
   }
