@@ -41,6 +41,7 @@ struct ObjectAddress {
   ObjectClass kind = ObjectClass::kRelation;
   uint32_t oid = 0;
   int column = 0;  // the attnum, for a column of a relation
+  // NOLINTNEXTLINE(modernize-use-nullptr): it mistakes the generated comparison with 0.
   friend auto operator<=>(const ObjectAddress&, const ObjectAddress&) = default;
 };
 

@@ -115,8 +115,9 @@ bool Instantiate(const Candidate& candidate, ArgTypes args, Instantiation* out) 
     return false;
   }
   SqlResult<Type> common = CommonType(compatible, "");
-  if (common.ok()) out->compatible = WithoutTypmod(std::move(common).value());
-  return common.ok();
+  if (!common.ok()) return false;
+  out->compatible = WithoutTypmod(std::move(common).value());
+  return true;
 }
 
 bool IsApplicable(const Candidate& candidate, ArgTypes args) {

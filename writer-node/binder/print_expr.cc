@@ -102,7 +102,7 @@ void ExprPrinter::Keyword(std::string_view word, int before, int after, int extr
   indent_ += before;
   out_.erase(out_.find_last_not_of(' ') + 1);
   out_ += '\n';
-  out_.append(static_cast<size_t>(std::max(indent_, 0) + extra), ' ');
+  out_.append(std::max(indent_, 0) + extra, ' ');
   out_ += word;
   indent_ = std::max(indent_ + after, 0);
 }

@@ -29,6 +29,7 @@ struct Object {
   Kind kind = Kind::kRelation;
   Oid oid = 0;
   uint32_t part = 0;  // the id of a column, or the OID of an index or constraint
+  // NOLINTNEXTLINE(modernize-use-nullptr): it mistakes the generated comparison with 0.
   friend auto operator<=>(const Object&, const Object&) = default;
 };
 

@@ -60,7 +60,7 @@ sql::SqlStatus Session::UseLiteralText(Portal* portal) {
 }
 
 sql::SqlStatus Session::RunParameterized(Portal* portal, bool auto_commit, Outcome* outcome) {
-  const SqlStatus started = DescribeSimpleStatement(portal, auto_commit);
+  SqlStatus started = DescribeSimpleStatement(portal, auto_commit);
   if (!started.ok()) {
     if (!portal->literals_failed) return started;
     // The catalog has changed. Nothing was done yet, and the client's text has the right answer.

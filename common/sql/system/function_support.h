@@ -9,7 +9,7 @@
 
 // Declares `catalog`, the session's CatalogLookup, in a function body.
 #define SQL_CATALOG_OR_RETURN(catalog)                                             \
-  CatalogLookup* catalog =                                                         \
+  CatalogLookup* const catalog =                                                   \
       call.context.session != nullptr ? call.context.session->Catalog() : nullptr; \
   if (catalog == nullptr)                                                          \
   return FeatureNotSupported("function " + std::string(call.function.name) + " here")

@@ -254,6 +254,7 @@ SqlStatus SendArray(const Type& type, const Datum& value, std::string* out, cons
   return {};
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): TypeInfo fixes the signature.
 SqlResult<Datum> FitArray(const Type& type, Datum value, bool explicit_cast) {
   const Type element = ElementType(type);
   ArrayValue array = value.array_value();

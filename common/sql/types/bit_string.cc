@@ -84,7 +84,7 @@ SqlStatus BitBinary(CallInfo& call, const Datum* a, size_t n, Datum* out) {
     return {"22026", "cannot " + name + " bit strings of different sizes"};
   }
   for (size_t i = 0; i < bits.size(); ++i) {
-    const int x = bits[i], y = other[i];
+    const int x = static_cast<uint8_t>(bits[i]), y = static_cast<uint8_t>(other[i]);
     bits[i] = static_cast<char>('0' | (kOp == '&' ? x & y : kOp == '|' ? x | y : x ^ y));
   }
   *out = Datum::String(bits);

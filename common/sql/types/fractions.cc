@@ -137,6 +137,7 @@ void DefineAsNumeric(TypeInfo* info) {
     return "numeric(" + std::to_string(TypmodPrecision(typmod)) + "," +
            std::to_string(TypmodScale(typmod)) + ")";
   };
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): TypeInfo fixes the signature.
   info->apply_typmod = [](const Type& type, Datum value, bool) {
     return NumericDatum(value.numeric_value().ApplyTypmod(type.typmod));
   };
