@@ -126,6 +126,8 @@ sql::SqlResult<BoundCopyStmt> BindCopyStmt(const parser::CopyStmt& copy,
       CheckCopyRelation(*table, copy.from);
       out.options = BindCopyOptions(copy, CopiedColumns(copy, *table), table.get());
       if (copy.from) {
+        out.options.keep_carriage_returns =
+            options.catalog->database().oid == catalog::kDefaultDatabaseOid;
         BindCopyInsert(binder, copy, &out);
       } else {
         binder.BindStatement(*SelectForCopy(name, out.options.columns));

@@ -22,6 +22,9 @@ struct CopyFileOptions {
   // Of the data. The binder leaves it null for the client encoding; the executor takes that as
   // UTF-8.
   const sql::Encoding* encoding = nullptr;
+  // Once a line has ended with LF, a lone carriage return is data, not an error. Release 0.1 took
+  // it so, and the database `postgres` still does.
+  bool keep_carriage_returns = false;
   std::vector<std::string> columns;  // the names of the fields
   // By field; empty if the option is not given.
   std::vector<bool> force_quote;

@@ -139,6 +139,11 @@ SqlResult<std::optional<CopyParser::LineEnd>> CopyParser::FindLineEnd(size_t fro
     } else if (in_quotes_) {
       if (c == (newline_ == Newline::kLf ? '\n' : '\r')) line_++;
     } else if (c == '\n' || c == '\r') {
+      const bool ends_with_lf = newline_ == Newline::kLf || newline_ == Newline::kCrLf;
+      if (c == '\r' && ends_with_lf && options_.keep_carriage_returns) {
+        if (lacks(1)) return more_needed;
+        if (buffer_[scanned_ + 1] != '\n') continue;
+      }
       return EndAtNewline(scanned_, at_end);
     }
   }
