@@ -96,7 +96,9 @@ def server():
         subprocess.run(initdb, check=True, stdout=subprocess.DEVNULL, **options)
         command = [BIN / "postgres", "-Ddata", f"-p{found.port}", *(f"-c{s}" for s in SETTINGS)]
         with open(directory / "log", "w") as log:
-            process = subprocess.Popen(command, stdout=log, stderr=log, **options)
+            # With this environment, a connection that the server opens itself leads back to it.
+            environment = found.environment()
+            process = subprocess.Popen(command, stdout=log, stderr=log, env=environment, **options)
         try:
             wait_until_ready(found, process, directory / "log")
             yield found
