@@ -4,7 +4,7 @@
 
 #include "common/testing/datadriven.h"
 #include "writer-node/binder/bind_copy.h"
-#include "writer-node/binder/test_catalog.h"
+#include "writer-node/binder/testing/test_catalog.h"
 
 namespace borealis::binder {
 namespace {

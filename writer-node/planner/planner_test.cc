@@ -7,7 +7,7 @@
 #include <string>
 
 #include "common/testing/datadriven.h"
-#include "writer-node/binder/test_catalog.h"
+#include "writer-node/binder/testing/test_catalog.h"
 
 namespace borealis::planner {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "writer-node/binder/test_catalog.h"
+#include "writer-node/binder/testing/test_catalog.h"
 
 namespace borealis::session {
 namespace {
