@@ -282,9 +282,11 @@ Outcome EnsureOwnership(Run& run) {
   const std::string& ns = run.cluster.ns;
   const auto identity_object = api.Get(kube::ConfigMaps(), ns, specs::IdentityName(run.cluster));
   const auto secret = api.Get(kube::Secrets(), ns, specs::SecretName(run.cluster));
+  const auto app_secret = api.Get(kube::Secrets(), ns, specs::AppSecretName(run.cluster));
   const auto disks = api.List(kube::PersistentVolumeClaims(), ns,
                               std::string(specs::kClusterLabel) + "=" + run.cluster.name);
-  for (const Status& read : {identity_object.status(), secret.status(), disks.status()}) {
+  for (const Status& read :
+       {identity_object.status(), secret.status(), app_secret.status(), disks.status()}) {
     if (!read.ok() && read.code() != Code::kNotFound) return Outcome::Retry(read);
   }
   if (identity_object.ok() && IsFormer(run, *identity_object)) {
@@ -294,8 +296,10 @@ Outcome EnsureOwnership(Run& run) {
   if (owned && !identity.ok()) return Outcome::Complete();  // it says which volumes are whose
   Status status;
   if (identity_object.ok()) status = Own(run, kube::ConfigMaps(), *identity_object);
-  if (status.ok() && secret.ok() && IsOurs(run, *secret)) {
-    status = Own(run, kube::Secrets(), *secret);
+  for (const Result<Json>* found : {&secret, &app_secret}) {
+    if (status.ok() && found->ok() && IsOurs(run, **found)) {
+      status = Own(run, kube::Secrets(), **found);
+    }
   }
   for (const Json& disk : disks->items) {
     if (!status.ok()) break;
