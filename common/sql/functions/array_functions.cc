@@ -22,6 +22,7 @@ SqlResult<Type> ComparedElement(const CallInfo& call) {
 SqlStatus StoreArray(const CallInfo& call, std::vector<Datum> elements,
                      std::vector<ArrayDimension> dimensions, Datum* out) {
   SQL_RETURN_IF_ERROR(CheckDimensions(dimensions).status());
+  if (elements.empty()) dimensions.clear();  // An empty array has no bounds to keep.
   *out = Datum::Array(ElementType(call.result).oid, std::move(elements), std::move(dimensions));
   return {};
 }

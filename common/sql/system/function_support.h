@@ -8,11 +8,13 @@
 #include "common/sql/functions_internal.h"
 
 // Declares `catalog`, the session's CatalogLookup, in a function body.
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is a name to declare.
 #define SQL_CATALOG_OR_RETURN(catalog)                                             \
   CatalogLookup* const catalog =                                                   \
       call.context.session != nullptr ? call.context.session->Catalog() : nullptr; \
   if (catalog == nullptr)                                                          \
   return FeatureNotSupported("function " + std::string(call.function.name) + " here")
+// NOLINTEND(bugprone-macro-parentheses)
 
 namespace borealis::sql::sysinfo {
 
