@@ -152,7 +152,9 @@ std::span<const Aggregate> AllAggregates() {
 
 std::unique_ptr<AggregateState> MakeAggregateState(const Aggregate& aggregate,
                                                    const AggregateSetup& setup) {
-  return aggregate.make(setup);
+  AggregateSetup complete = setup;
+  complete.aggregate = &aggregate;
+  return aggregate.make(complete);
 }
 
 std::unique_ptr<AggregateState> MakeAggregateState(const Aggregate& aggregate,

@@ -87,6 +87,7 @@ struct AggregateSetup {
   Type result = {};
   std::span<const AggregateOrder> order = {};  // one for each WITHIN GROUP value
   EvalContext* context = nullptr;              // must outlive the state; null: no session
+  const Aggregate* aggregate = nullptr;        // set by MakeAggregateState()
 };
 
 std::unique_ptr<AggregateState> MakeAggregateState(const Aggregate& aggregate,

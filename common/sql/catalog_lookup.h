@@ -27,7 +27,9 @@ enum class ObjectClass : uint32_t {
   kOperatorClass = 2616,
   kOperator = 2617,
   kRule = 2618,
+  kTrigger = 2620,
   kExtension = 3079,
+  kPolicy = 3256,
   kCollation = 3456,
 };
 
@@ -45,7 +47,20 @@ struct ObjectAddress {
   friend auto operator<=>(const ObjectAddress&, const ObjectAddress&) = default;
 };
 
-enum class DefinitionKind : uint8_t { kIndex, kConstraint, kView, kRule, kOwnedSequence };
+enum class DefinitionKind : uint8_t {
+  kIndex,
+  kConstraint,
+  kView,
+  kRule,
+  kOwnedSequence,
+  kTrigger,
+  kFunction,
+  kFunctionArguments,
+  kFunctionIdentity,
+  kFunctionResult,
+  kFunctionBody,
+  kFunctionDefault,  // of the parameter that `column` counts from 1
+};
 
 // Reads the catalog of the running statement. SessionContext::Catalog() returns one. A result is
 // empty when the object does not exist.

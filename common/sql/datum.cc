@@ -122,6 +122,11 @@ Numeric Datum::numeric_value() const {
   return out;
 }
 
+ArrayValue* Datum::unshared_array() {
+  BOREALIS_CHECK(kind_ == DatumKind::kArray);
+  return u_.array->refs.load(std::memory_order_acquire) == 1 ? &u_.array->value : nullptr;
+}
+
 const ArrayValue& Datum::array_value() const {
   BOREALIS_CHECK(kind_ == DatumKind::kArray);
   return u_.array->value;

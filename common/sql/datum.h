@@ -139,6 +139,8 @@ class Datum {
   }
   Numeric numeric_value() const;
   const ArrayValue& array_value() const;
+  // Returns the array for a change in place; null if another Datum shares it.
+  ArrayValue* unshared_array();
   const RecordValue& record_value() const;
 
   // kBool and true: what WHERE keeps.

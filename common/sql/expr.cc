@@ -117,17 +117,24 @@ ExprPtr Clone(const Expr& expr) {
   e->level = expr.level;
   e->location = expr.location;
   e->function = expr.function;
+  e->routine = expr.routine;
   e->value = expr.value;
   e->args.reserve(expr.args.size());
   for (const ExprPtr& arg : expr.args) e->args.push_back(Clone(*arg));
   return e;
 }
 
+// Each binder makes its own Function for a user-defined one.
+static bool SameFunction(const Expr& a, const Expr& b) {
+  if (a.routine == nullptr || b.routine == nullptr) return a.function == b.function;
+  return a.routine->oid == b.routine->oid;
+}
+
 bool Equal(const Expr& a, const Expr& b) {
   if (a.kind != b.kind || !(a.type == b.type) || a.negated != b.negated || a.all != b.all ||
       (a.kind == ExprKind::kTypmod && a.explicit_cast != b.explicit_cast) ||
       a.subplan_kind != b.subplan_kind || a.test != b.test || a.slot != b.slot ||
-      a.level != b.level || a.function != b.function || a.args.size() != b.args.size() ||
+      a.level != b.level || !SameFunction(a, b) || a.args.size() != b.args.size() ||
       !Identical(a.value, b.value)) {
     return false;
   }

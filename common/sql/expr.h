@@ -83,8 +83,9 @@ struct Expr {
   BooleanTest test = BooleanTest::kTrue;
   uint32_t slot = 0;
   uint32_t level = 0;
-  int32_t location = -1;               // byte offset in the statement, -1 = unknown
-  const Function* function = nullptr;  // borrowed from the registry, which lives for ever
+  int32_t location = -1;                    // byte offset in the statement, -1 = unknown
+  const Function* function = nullptr;       // borrowed from the registry, or from `routine`
+  std::shared_ptr<const Function> routine;  // owns `function` if a user has defined that
   Datum value;  // on the top node of CURRENT_DATE and its like, their key word in lower case
   std::vector<ExprPtr> args;
   // The collation that `function` compares by; null is the database's default. An index serves a

@@ -90,6 +90,10 @@ struct Function {
   // needs a column definition list, which reaches it as CallInfo::result or TableCall::columns.
   std::vector<OutParameter> columns = {};
   TableFunctionBody open = nullptr;  // of a set-returning function
+  // Of a user-defined function: its schema, and the definitions of the user-defined types among
+  // those of `args`, `result` and `columns`. The schema of a built-in function is empty.
+  std::string_view schema = {};
+  std::vector<Type> user_types = {};
 };
 
 // ---- look-up, PostgreSQL's chapter 10
@@ -118,6 +122,12 @@ SqlResult<ResolvedFunction> ResolveAmong(std::string_view name,
                                          const CallNotation& notation = {});
 // `args` has one type for a prefix operator, else two.
 SqlResult<ResolvedFunction> ResolveOperator(std::string_view op, std::span<const Type> args);
+// Returns whether the type is anyelement or one of its relatives.
+bool IsPolymorphic(TypeOid type);
+// Returns what `declared` stands for in a call that gives arguments of the types `given` to
+// parameters of the types `parameters`. Fails with 42804 if they do not determine it.
+SqlResult<Type> InstantiateType(TypeOid declared, std::span<const TypeOid> parameters,
+                                std::span<const Type> given);
 // Returns the id that a function of this signature has.
 uint32_t FunctionId(std::string_view name, std::span<const TypeOid> args);
 const Function* FindFunction(uint32_t id);

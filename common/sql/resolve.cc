@@ -44,6 +44,17 @@ Type WithoutTypmod(Type type) {
   return type;
 }
 
+Type DeclaredType(const Function& f, TypeOid type) {
+  const auto found = std::ranges::find(f.user_types, type, &Type::oid);
+  return found != f.user_types.end() ? *found : Type{type, -1};
+}
+
+TypeOid ArrayOver(const Function& f, TypeOid element) {
+  if (IsCompatibleFamily(element)) return oid::kAnyCompatibleArray;
+  const TypeInfo* info = FindType(DeclaredType(f, element));
+  return info != nullptr && info->array != 0 ? info->array : oid::kAnyArray;
+}
+
 bool PlaceNamed(const Function& f, std::span<const std::string> names, Candidate* out) {
   std::vector<bool> given(f.args.size());
   for (size_t i = 0; i < names.size(); ++i) {
@@ -67,12 +78,16 @@ bool Place(const Function& f, size_t count, const CallNotation& notation, Candid
   out->function = &f;
   if (count + f.defaults < f.args.size()) return false;
   if (count > f.args.size() && (!f.variadic || notation.variadic)) return false;
-  if (!notation.names.empty()) return PlaceNamed(f, notation.names, out);
-  for (size_t i = 0; i < count; ++i)
-    out->parameters.push_back(f.args[std::min(i, f.args.size() - 1)]);
+  if (notation.names.empty()) {
+    for (size_t i = 0; i < count; ++i)
+      out->parameters.push_back(f.args[std::min(i, f.args.size() - 1)]);
+  } else if (!PlaceNamed(f, notation.names, out)) {
+    return false;
+  } else if (f.variadic && !f.schema.empty() && !notation.variadic) {
+    return std::ranges::count(out->positions, f.args.size() - 1) == 0;
+  }
   if (notation.variadic && f.variadic && out->parameters.back() != oid::kAny) {
-    const TypeInfo* element = FindType(out->parameters.back());
-    out->parameters.back() = element->array != 0 ? element->array : oid::kAnyArray;
+    out->parameters.back() = ArrayOver(f, out->parameters.back());
   }
   return true;
 }
@@ -126,7 +141,8 @@ bool IsApplicable(const Candidate& candidate, ArgTypes args) {
     const TypeOid parameter = candidate.parameters[i];
     if (IsElementFamily(parameter) || IsCompatibleFamily(parameter)) {
       polymorphic = true;
-    } else if (!CanCoerce(args[i], {parameter, -1}, CastContext::kImplicit)) {
+    } else if (!CanCoerce(args[i], DeclaredType(*candidate.function, parameter),
+                          CastContext::kImplicit)) {
       return false;
     }
   }
@@ -165,7 +181,9 @@ void NarrowUnknowns(ArgTypes args, Candidates* candidates) {
   Candidates kept = *candidates;
   for (size_t i = 0; i < args.size(); ++i) {
     if (args[i].oid != oid::kUnknown) continue;
-    const auto category_of = [i](const Candidate& c) { return CategoryOf({c.parameters[i], -1}); };
+    const auto category_of = [i](const Candidate& c) {
+      return CategoryOf(DeclaredType(*c.function, c.parameters[i]));
+    };
     const auto any = [candidates](const auto& holds) {
       return std::any_of(candidates->begin(), candidates->end(), holds);
     };
@@ -186,9 +204,34 @@ void NarrowUnknowns(ArgTypes args, Candidates* candidates) {
   if (!kept.empty()) *candidates = std::move(kept);
 }
 
+// Of user-defined overloads that look alike to this call, one in an earlier schema of the search
+// path hides the others, and within a schema one that is not variadic does. Requires that the
+// candidates are in the order of the path.
+void DropHidden(Candidates* candidates) {
+  Candidates kept;
+  for (const Candidate& c : *candidates) {
+    const auto hides = [&c](const Candidate& other) {
+      if (other.parameters != c.parameters) return false;
+      if (other.function->schema != c.function->schema) return &other < &c;
+      return !c.function->schema.empty() && c.function->variadic && !other.function->variadic;
+    };
+    if (std::ranges::none_of(*candidates, hides)) kept.push_back(c);
+  }
+  *candidates = std::move(kept);
+}
+
 // Leaves the best candidates: none if no overload fits, several if the call is ambiguous.
 void SelectCandidates(ArgTypes args, Candidates* candidates) {
   std::erase_if(*candidates, [&](const Candidate& c) { return !IsApplicable(c, args); });
+  const auto is_user_defined = [](const Candidate& c) { return !c.function->schema.empty(); };
+  if (std::ranges::any_of(*candidates, is_user_defined)) {
+    DropHidden(candidates);
+    // Only such a function can take a domain, and the rules below see base types.
+    const auto inexact = [args](const Candidate& c) {
+      return !std::ranges::equal(c.parameters, args, {}, {}, &Type::oid);
+    };
+    if (!std::ranges::all_of(*candidates, inexact)) std::erase_if(*candidates, inexact);
+  }
   if (candidates->size() <= 1) return;
   KeepBest(candidates, args,
            [](TypeOid parameter, const Type& arg) { return parameter == arg.oid; });
@@ -214,6 +257,7 @@ void SelectCandidates(ArgTypes args, Candidates* candidates) {
       fitting.empty() ? std::vector<TypeOid>() : fitting[0].parameters;
   const auto alike = [&first](const Candidate& c) { return c.parameters == first; };
   if (fitting.empty() || !std::all_of(fitting.begin(), fitting.end(), alike)) return;
+  if (fitting.size() > 1 && is_user_defined(fitting[0])) return;
   const auto rank = [&](const Candidate& c) {
     return std::pair(c.function->variadic, c.function->args.size());
   };
@@ -246,16 +290,21 @@ SqlResult<ResolvedFunction> Resolved(const Candidate& candidate, ArgTypes args) 
   ResolvedFunction out;
   out.function = &f;
   out.positions = candidate.positions;
+  const auto concrete = [&](TypeOid declared, const Type& given) -> SqlResult<Type> {
+    Type type = DeclaredType(f, declared);
+    if (type.definition != nullptr) return type;
+    return ConcreteType(declared, given, types);
+  };
   for (size_t i = 0; i < args.size(); ++i) {
-    SQL_ASSIGN_OR_RETURN(Type type, ConcreteType(candidate.parameters[i], args[i], types));
+    SQL_ASSIGN_OR_RETURN(Type type, concrete(candidate.parameters[i], args[i]));
     out.arg_types.push_back(type.oid);
     out.parameter_types.push_back(std::move(type));
   }
-  SQL_ASSIGN_OR_RETURN(out.result_type, ConcreteType(f.result, Type{}, types));
+  SQL_ASSIGN_OR_RETURN(out.result_type, concrete(f.result, Type{}));
   if (f.columns.size() > 1) {
     std::vector<RecordField> fields;
     for (const OutParameter& column : f.columns) {
-      SQL_ASSIGN_OR_RETURN(Type type, ConcreteType(column.type, Type{}, types));
+      SQL_ASSIGN_OR_RETURN(Type type, concrete(column.type, Type{}));
       fields.push_back({std::string(column.name), std::move(type)});
     }
     out.result_type = MakeRecordType(std::move(fields));
@@ -289,6 +338,19 @@ const Function* ExactOperator(std::span<const Function* const> overloads, ArgTyp
 }
 
 }  // namespace
+
+bool IsPolymorphic(TypeOid type) {
+  return IsElementFamily(type) || IsCompatibleFamily(type);
+}
+
+SqlResult<Type> InstantiateType(TypeOid declared, std::span<const TypeOid> parameters,
+                                ArgTypes given) {
+  Instantiation types;
+  if (!Instantiate({nullptr, {parameters.begin(), parameters.end()}, {}}, given, &types)) {
+    return SqlStatus("42804", "arguments of polymorphic parameters are not all alike");
+  }
+  return ConcreteType(declared, Type{}, types);
+}
 
 SqlResult<ResolvedFunction> ResolveAmong(std::string_view name,
                                          std::span<const Function* const> overloads, ArgTypes args,

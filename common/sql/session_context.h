@@ -16,6 +16,7 @@
 namespace borealis::sql {
 
 class CatalogLookup;
+class RoutineRunner;
 struct DateTimeSettings;
 
 enum class NoticeLevel : uint8_t { kDebug, kInfo, kNotice, kWarning };
@@ -136,6 +137,8 @@ class SessionContext {
 
   // Returns the catalog of the running statement; null where there is none.
   virtual CatalogLookup* Catalog() { return nullptr; }
+  // Returns what runs user-defined functions; null where they cannot run.
+  virtual RoutineRunner* Routines() { return nullptr; }
 };
 
 }  // namespace borealis::sql

@@ -35,6 +35,7 @@ inline constexpr TypeOid kTid = 27, kCid = 29, kJson = 114, kCidr = 650, kMacadd
                          kVarbit = 1562, kRegoper = 2203, kRegoperator = 2204, kCstring = 2275,
                          kUuid = 2950, kPgLsn = 3220, kRegconfig = 3734, kRegdictionary = 3769,
                          kJsonb = 3802, kJsonpath = 4072, kRegcollation = 4191;
+inline constexpr TypeOid kRefcursor = 1790, kTrigger = 2279;
 // Arrays.
 inline constexpr TypeOid kJsonArray = 199, kCidrArray = 651, kMacaddr8Array = 775,
                          kMoneyArray = 791, kMacaddrArray = 1040, kInetArray = 1041,

@@ -94,6 +94,12 @@ const char* ClauseName(Clause clause) {
     case Clause::kWindowDefinition:
     case Clause::kWindowFrame:
       return "window definitions";
+    case Clause::kTriggerWhen:
+      return "trigger WHEN conditions";
+    case Clause::kPolicy:
+      return "policy expressions";
+    case Clause::kCallArgs:
+      return "CALL arguments";
     case Clause::kWindowArgs:
       return "window functions";
   }
@@ -119,6 +125,7 @@ Binder::Binder(const BindOptions& options)
   }
   out_->search_path = options.search_path;
   out_->catalog = options.catalog;
+  out_->code.routines_digest = catalog_.routines_digest();
 }
 
 void Binder::NoteType(sql::TypeOid type, int location) {

@@ -19,6 +19,8 @@
 
 namespace borealis::binder {
 
+class Variables;  // variables.h
+
 struct BindOptions {
   catalog::SnapshotPtr catalog;
   // Schemas for unqualified names, in order, without "$user"; pg_catalog is searched first unless
@@ -31,6 +33,10 @@ struct BindOptions {
   // The current role, and the name of the session's temporary schema ("": it has none).
   catalog::Oid role = catalog::kBootstrapRoleOid;
   std::string temp_schema = {};
+  // The variables of the function whose statement this is; may be null.
+  Variables* variables = nullptr;
+  // Replaces calls of simple SQL functions by their bodies. Not for what is printed or stored.
+  bool inline_functions = false;
 };
 
 // SELECT, VALUES, INSERT, UPDATE, DELETE, MERGE. Parameters that nothing gives a type get text.

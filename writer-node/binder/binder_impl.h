@@ -69,6 +69,9 @@ enum class Clause : uint8_t {
   kWindowDefinition,
   kWindowFrame,
   kWindowArgs,
+  kTriggerWhen,
+  kPolicy,
+  kCallArgs,
 };
 const char* ClauseName(Clause clause);
 
@@ -278,6 +281,9 @@ class Binder {
   std::vector<NamedRelation> named_relations_;  // of the view that is being defined
   std::map<int, sql::TypeOid> named_types_;     // by location
   int locking_clauses_ = 0;
+  std::map<catalog::Oid, std::shared_ptr<const sql::Function>> routines_;
+  std::vector<catalog::Oid> open_routines_;  // whose defaults or bodies are being bound
+  std::vector<catalog::Oid> open_policies_;  // the tables whose policies are being bound
   uintptr_t stack_top_ = 0;
   size_t stack_peak_ = 0;
   std::set<int> unstarred_;  // columns that "*" leaves out

@@ -18,6 +18,7 @@
 
 #include "writer-node/binder/bound_dml.h"
 #include "writer-node/binder/bound_query.h"
+#include "writer-node/binder/code_use.h"
 #include "writer-node/binder/privileges.h"
 
 namespace borealis::binder {
@@ -39,6 +40,7 @@ struct Statement {
   int next_column_id = 0;                          // ids below are taken
   std::vector<std::string> search_path;
   bool calls_volatile = false;  // a function that must not run twice
+  CodeUse code;
   std::vector<NamedObject> names;
   catalog::SnapshotPtr catalog;  // what it was bound against
   std::vector<RequiredPrivilege> privileges;

@@ -30,6 +30,11 @@ struct ForeignKeyRule {
   std::vector<sql::ExprPtr> nulls = {};  // a null, checked against the column's domain
 };
 
+struct TriggerRule {
+  const catalog::TriggerDescriptor* trigger = nullptr;  // one of the table's
+  sql::ExprPtr when = {};  // over the old row followed by the new one; may be null
+};
+
 // The column slots of all expressions are positions in the table's row. None has a parameter or a
 // sub-select, so the planner passes them on as they are.
 struct TableRules {
@@ -39,6 +44,7 @@ struct TableRules {
   std::vector<IndexRule> indexes;                            // parallel to table->secondary
   std::vector<ForeignKeyRule> outbound;
   std::vector<ForeignKeyRule> inbound;  // empty if the statement only inserts
+  std::vector<TriggerRule> triggers;    // those that are enabled, in the order in which they fire
 };
 
 // The rules of a statement's target and of every table that its referential actions can reach.

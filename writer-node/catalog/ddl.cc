@@ -74,6 +74,7 @@ Status Ddl::PinObject(const CatalogSnapshot& catalog, Oid oid) {
   if (const TablePtr table = catalog.FindTableByRowType(oid)) return Pin(TableKey(table->id));
   if (const TablePtr table = catalog.FindTableByOid(oid)) return Pin(TableKey(table->id));
   if (const SequencePtr s = catalog.FindSequenceByOid(oid)) return Pin(SequenceKey(s->id));
+  if (catalog.FindRoutineByOid(oid)) return Pin(RoutineKey(oid));
   return catalog.FindCollationByOid(oid) ? Pin(CollationKey(oid)) : Status::Ok();
 }
 
@@ -85,6 +86,7 @@ Status Ddl::PinReferences(const CatalogSnapshot& catalog, const TableDescriptor&
     RETURN_IF_ERROR(PinObject(catalog, column.type_oid));
     RETURN_IF_ERROR(PinObject(catalog, column.collation));
   }
+  RETURN_IF_ERROR(PinCode(catalog, table));
   for (const Oid object : table.view.objects) RETURN_IF_ERROR(PinObject(catalog, object));
   for (const ViewRelation& relation : table.view.relations) {
     RETURN_IF_ERROR(PinObject(catalog, relation.oid));
@@ -262,6 +264,8 @@ Status Ddl::RemoveWithContents(const SchemaDescriptor& schema) {
   RETURN_IF_ERROR(remove_all(catalog->sequences()));
   RETURN_IF_ERROR(remove_all(catalog->types()));
   RETURN_IF_ERROR(remove_all(catalog->collations()));
+  RETURN_IF_ERROR(remove_all(catalog->routines()));
+  RETURN_IF_ERROR(remove_all(catalog->extensions()));
   return Remove(schema);
 }
 
@@ -330,6 +334,8 @@ Status Ddl::Put(TableDescriptor* table) {
   if (table->has_primary_key()) RETURN_IF_ERROR(AssignOid(&table->primary.oid));
   for (IndexDescriptor& index : table->secondary) RETURN_IF_ERROR(AssignOid(&index.oid));
   for (ConstraintDescriptor& c : table->constraints) RETURN_IF_ERROR(AssignOid(&c.oid));
+  for (TriggerDescriptor& trigger : table->triggers) RETURN_IF_ERROR(AssignOid(&trigger.oid));
+  for (PolicyDescriptor& policy : table->policies) RETURN_IF_ERROR(AssignOid(&policy.oid));
   RETURN_IF_ERROR(txn_->Put(TableKey(table->id), Encode(*table), AccessKind::kUpdate));
   RETURN_IF_ERROR(PinReferences(*catalog, *table));
   const std::set<IndexId> kept = StoredIndexes(table);

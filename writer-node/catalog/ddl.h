@@ -25,6 +25,8 @@ class Ddl {
   Status Put(SchemaDescriptor* schema);
   Status Put(TypeDescriptor* type);
   Status Put(CollationDescriptor* collation);
+  Status Put(RoutineDescriptor* routine);
+  Status Put(ExtensionDescriptor* extension);
   // Raises schema_version of an existing table; rows of indexes that it has lost become garbage.
   Status Put(TableDescriptor* table);
   // A new sequence starts at its start value. An existing one keeps its state.
@@ -34,6 +36,8 @@ class Ddl {
   Status Remove(const SchemaDescriptor& schema);
   Status Remove(const TypeDescriptor& type);
   Status Remove(const CollationDescriptor& collation);
+  Status Remove(const RoutineDescriptor& routine);
+  Status Remove(const ExtensionDescriptor& extension);
   Status Remove(const TableDescriptor& table);
   Status Remove(const SequenceDescriptor& sequence);
   // Stores a new database (its OID is always assigned here) with the schemas pg_catalog,
@@ -45,7 +49,8 @@ class Ddl {
   Status PutStatistics(TableId table, ByteView statistics);
   Status RemoveStatistics(TableId table);
 
-  // Holds KEY SHARE on the type, relation, sequence or collation with that OID, if it is stored.
+  // Holds KEY SHARE on the type, relation, sequence, routine or collation with that OID, if it is
+  // stored.
   Status PinObject(const CatalogSnapshot& catalog, Oid oid);
   // Inserts the role, or replaces the one with its name.
   Status PutRole(RoleDescriptor role);
@@ -57,6 +62,8 @@ class Ddl {
   Result<SnapshotPtr> View(Oid database);
   Status Pin(const Bytes& key);
   Status PinRoles(Oid owner, const Acl& acl);
+  // Pins what the table's triggers and policies refer to.
+  Status PinCode(const CatalogSnapshot& catalog, const TableDescriptor& table);
   Status PinReferences(const CatalogSnapshot& catalog, const TableDescriptor& table);
   // Deletes the name rows that only `old` has and writes those that only `now` has.
   struct NameEntry {
@@ -72,6 +79,8 @@ class Ddl {
   static std::vector<NameEntry> NamesOf(const SchemaDescriptor* schema);
   static std::vector<NameEntry> NamesOf(const DatabaseDescriptor* database);
   static std::vector<NameEntry> NamesOf(const RoleDescriptor* role);
+  static std::vector<NameEntry> NamesOf(const RoutineDescriptor* routine);
+  static std::vector<NameEntry> NamesOf(const ExtensionDescriptor* extension);
   Status AssignOid(Oid* oid);
 
   // Makes the rows of an index garbage once this transaction commits: sweeper.h.

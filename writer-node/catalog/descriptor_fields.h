@@ -164,6 +164,10 @@ void Fields(V& v, TableDescriptor*) {
   v(14, &TableDescriptor::replica_identity);
   v(15, &TableDescriptor::acl);
   v(16, &TableDescriptor::comment);
+  v(40, &TableDescriptor::triggers);
+  v(41, &TableDescriptor::policies);
+  v(42, &TableDescriptor::row_security);
+  v(43, &TableDescriptor::force_row_security);
 }
 
 template <typename V>

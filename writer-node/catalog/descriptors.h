@@ -16,6 +16,7 @@
 #include "common/base/ids.h"
 #include "common/sql/types.h"
 #include "writer-node/catalog/access_descriptors.h"
+#include "writer-node/catalog/code_descriptors.h"
 
 namespace borealis::catalog {
 
@@ -101,7 +102,8 @@ enum class ConstraintType : char {
   kPrimaryKey = 'p',
   kUnique = 'u',
   kForeignKey = 'f',
-  kCheck = 'c'
+  kCheck = 'c',
+  kTrigger = 't'
 };
 // pg_constraint's letters.
 enum class ForeignKeyAction : char {
@@ -180,6 +182,20 @@ struct ViewDefinition {
   friend bool operator==(const ViewDefinition&, const ViewDefinition&) = default;
 };
 
+// A policy of row-level security. Each of its conditions is kept as the query
+// "SELECT FROM <table> WHERE <condition>", whose `sql` is empty if the policy has none.
+struct PolicyDescriptor {
+  Oid oid = 0;
+  std::string name = {};
+  char command = '*';  // pg_policy.polcmd
+  bool permissive = true;
+  std::vector<Oid> roles = {};  // 0 is PUBLIC
+  ViewDefinition visible = {};  // USING
+  ViewDefinition check = {};    // WITH CHECK
+  std::string comment = {};
+  friend bool operator==(const PolicyDescriptor&, const PolicyDescriptor&) = default;
+};
+
 struct TableDescriptor {
   TableId id;
   Oid oid = 0;
@@ -213,6 +229,11 @@ struct TableDescriptor {
   char replica_identity = 'd';
   Acl acl = {};
   std::string comment = {};
+
+  std::vector<TriggerDescriptor> triggers = {};  // by name, the order in which they fire
+  std::vector<PolicyDescriptor> policies = {};   // by name
+  bool row_security = false;
+  bool force_row_security = false;  // policies apply to the owner too
 
   bool has_storage() const {
     return kind == RelationKind::kTable || kind == RelationKind::kMaterializedView;

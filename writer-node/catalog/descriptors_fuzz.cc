@@ -32,7 +32,7 @@ void Table(ByteView input) {
 void FuzzOne(ByteView input) {
   using namespace catalog;
   if (input.empty()) return;
-  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 12;
+  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 14;
   input.remove_prefix(1);
   switch (decoder) {
     case 0:
@@ -64,6 +64,10 @@ void FuzzOne(ByteView input) {
       return RoundTrip(input, DecodeType);
     case 11:
       return RoundTrip(input, DecodeCollation);
+    case 12:
+      return RoundTrip(input, DecodeRoutine);
+    case 13:
+      return RoundTrip(input, DecodeExtension);
     default: {
       const auto counter = DecodeCounter(input);
       if (counter.ok()) BOREALIS_CHECK(EncodeCounter(*counter) == input);
@@ -124,6 +128,8 @@ std::vector<Bytes> FuzzSeeds() {
           FuzzInput(0, Encode(tagged)),
           FuzzInput(10, Encode(type)),
           FuzzInput(11, Encode(CollationDescriptor{16390})),
+          FuzzInput(12, Encode(RoutineDescriptor{.oid = 16391, .parameters = {{"a", 23}}})),
+          FuzzInput(13, Encode(ExtensionDescriptor{.oid = 16392, .members = {16391}})),
           FuzzInput(1, Encode(sequence)),
           FuzzInput(2, Encode(role)),
           FuzzInput(3, Encode(DatabaseDescriptor{})),

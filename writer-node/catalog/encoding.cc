@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "writer-node/catalog/code_fields.h"
 #include "writer-node/catalog/descriptor_fields.h"
 #include "writer-node/catalog/tagged.h"
 
@@ -184,7 +185,8 @@ ConstraintDescriptor ReadConstraint(ByteReader* r) {
   c.on_delete = static_cast<ForeignKeyAction>(r->U8());
   c.on_update = static_cast<ForeignKeyAction>(r->U8());
   c.check_sql = r->String();
-  if (std::string_view("pufc").find(static_cast<char>(c.type)) == std::string_view::npos) r->Fail();
+  if (std::string_view("pufct").find(static_cast<char>(c.type)) == std::string_view::npos)
+    r->Fail();
   return c;
 }
 
@@ -254,6 +256,12 @@ Bytes TypeKey(Oid oid) {
 Bytes CollationKey(Oid oid) {
   return Key32(kCollationsTable, oid);
 }
+Bytes RoutineKey(Oid oid) {
+  return Key32(kRoutinesTable, oid);
+}
+Bytes ExtensionKey(Oid oid) {
+  return Key32(kExtensionsTable, oid);
+}
 Bytes StatisticsKey(TableId table) {
   return Key32(kStatisticsTable, table.value());
 }
@@ -266,6 +274,18 @@ Bytes Encode(const TypeDescriptor& type) {
 }
 Bytes Encode(const CollationDescriptor& collation) {
   return static_cast<char>(kFormat) + tagged::Encode(collation);
+}
+Bytes Encode(const RoutineDescriptor& routine) {
+  return static_cast<char>(kFormat) + tagged::Encode(routine);
+}
+Bytes Encode(const ExtensionDescriptor& extension) {
+  return static_cast<char>(kFormat) + tagged::Encode(extension);
+}
+Result<RoutineDescriptor> DecodeRoutine(ByteView bytes) {
+  return DecodeTagged<RoutineDescriptor>(bytes, "routine");
+}
+Result<ExtensionDescriptor> DecodeExtension(ByteView bytes) {
+  return DecodeTagged<ExtensionDescriptor>(bytes, "extension");
 }
 Result<TypeDescriptor> DecodeType(ByteView bytes) {
   return DecodeTagged<TypeDescriptor>(bytes, "type");

@@ -27,10 +27,12 @@ inline constexpr TableId kTypesTable{13};
 inline constexpr TableId kCollationsTable{14};
 inline constexpr TableId kObjectNamesTable{15};
 inline constexpr TableId kStatisticsTable{16};
+inline constexpr TableId kRoutinesTable{40};
+inline constexpr TableId kExtensionsTable{41};
 // The tables whose rows make up a CatalogSnapshot.
-inline constexpr TableId kSnapshotTables[] = {kTablesTable,     kSequencesTable, kRolesTable,
-                                              kDatabasesTable,  kSchemasTable,   kTypesTable,
-                                              kCollationsTable, kStatisticsTable};
+inline constexpr TableId kSnapshotTables[] = {
+    kTablesTable, kSequencesTable,  kRolesTable,      kDatabasesTable, kSchemasTable,
+    kTypesTable,  kCollationsTable, kStatisticsTable, kRoutinesTable,  kExtensionsTable};
 
 // The first id of the counter of tables and sequences in the user keyspace.
 inline constexpr uint64_t kFirstTableId = 100;
@@ -48,8 +50,11 @@ Bytes DatabaseKey(Oid oid);
 Bytes SchemaKey(Oid oid, Oid database = kDefaultDatabaseOid);
 Bytes TypeKey(Oid oid);
 Bytes CollationKey(Oid oid);
+Bytes RoutineKey(Oid oid);
+Bytes ExtensionKey(Oid oid);
 Bytes StatisticsKey(TableId table);
-// Reserves a name of a kind ('d' database, 'n' schema, 't' type, 'c' collation) within a scope.
+// Reserves a name of a kind ('d' database, 'n' schema, 't' type, 'c' collation, 'f' routine, 'x'
+// extension) within a scope.
 Bytes ObjectNameKey(char kind, Oid scope, std::string_view name);
 // Returns the scope of the names in a schema, unique in the cluster. That is the schema's OID,
 // except that `public` has the same OID everywhere, and so takes that of its database.
@@ -64,6 +69,10 @@ Bytes Encode(const DatabaseDescriptor& database);
 Bytes Encode(const SchemaDescriptor& schema);
 Bytes Encode(const TypeDescriptor& type);
 Bytes Encode(const CollationDescriptor& collation);
+Bytes Encode(const RoutineDescriptor& routine);
+Bytes Encode(const ExtensionDescriptor& extension);
+Result<RoutineDescriptor> DecodeRoutine(ByteView bytes);
+Result<ExtensionDescriptor> DecodeExtension(ByteView bytes);
 Result<TypeDescriptor> DecodeType(ByteView bytes);
 Result<CollationDescriptor> DecodeCollation(ByteView bytes);
 Result<TableDescriptor> DecodeTable(ByteView bytes);

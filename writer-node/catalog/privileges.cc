@@ -206,6 +206,19 @@ uint32_t RoleAccess::On(const TypeDescriptor& type) const {
   return unrestricted() ? kUsagePrivilege : Granted(AclKind::kType, type.acl, type.owner);
 }
 
+uint32_t RoleAccess::On(const RoutineDescriptor& routine) const {
+  return unrestricted() ? kExecutePrivilege
+                        : Granted(AclKind::kFunction, routine.acl, routine.owner);
+}
+
+// Policies count in a database that enforces no privileges too: release 0.1 had none to keep.
+bool RoleAccess::IsSubjectToPolicies(const TableDescriptor& table) const {
+  if (!table.row_security || superuser_) return false;
+  const RolePtr self = catalog_.FindRoleByOid(role_);
+  if (self != nullptr && self->bypass_rls) return false;
+  return table.force_row_security || !HasPrivilegesOf(table.owner);
+}
+
 uint32_t RoleAccess::On(const DatabaseDescriptor& database) const {
   if (superuser_) return AllPrivileges(AclKind::kDatabase);
   // Release 0.1 could not revoke CONNECT, so honouring that breaks nothing.

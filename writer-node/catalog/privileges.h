@@ -73,6 +73,9 @@ class RoleAccess {
   uint32_t On(const SequenceDescriptor& sequence) const;
   uint32_t On(const SchemaDescriptor& schema) const;
   uint32_t On(const TypeDescriptor& type) const;
+  uint32_t On(const RoutineDescriptor& routine) const;
+  // Returns whether the table's policies restrict the rows that the role sees and changes.
+  bool IsSubjectToPolicies(const TableDescriptor& table) const;
   // Works for any database, by that database's own enforce_privileges.
   uint32_t On(const DatabaseDescriptor& database) const;
   // Returns the privileges that the role may grant to others.

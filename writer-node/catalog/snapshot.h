@@ -24,6 +24,8 @@ using RolePtr = std::shared_ptr<const RoleDescriptor>;
 using DatabasePtr = std::shared_ptr<const DatabaseDescriptor>;
 using TypePtr = std::shared_ptr<const TypeDescriptor>;
 using CollationPtr = std::shared_ptr<const CollationDescriptor>;
+using RoutinePtr = std::shared_ptr<const RoutineDescriptor>;
+using ExtensionPtr = std::shared_ptr<const ExtensionDescriptor>;
 using StatisticsPtr = std::shared_ptr<const Bytes>;
 
 // A foreign key seen from the table it points at.
@@ -77,6 +79,15 @@ class CatalogSnapshot {
   TypePtr FindTypeByOid(Oid oid) const;
   CollationPtr FindCollation(std::string_view schema, std::string_view name) const;
   CollationPtr FindCollationByOid(Oid oid) const;
+  // Returns the routines of that name in all schemas.
+  std::vector<RoutinePtr> FindRoutines(std::string_view name) const;
+  RoutinePtr FindRoutineByOid(Oid oid) const;
+  // Changes whenever a routine of the database is added, changed or removed.
+  uint64_t routines_digest() const;
+  ExtensionPtr FindExtension(std::string_view name) const;
+  ExtensionPtr FindExtensionByOid(Oid oid) const;
+  // Returns the extension that the object with that OID belongs to.
+  ExtensionPtr ExtensionOf(Oid member) const;
   RolePtr FindRole(std::string_view name) const;
   RolePtr FindRoleByOid(Oid oid) const;
   DatabasePtr FindDatabase(std::string_view name) const;
@@ -98,6 +109,8 @@ class CatalogSnapshot {
   const SharedMap<TableId, SequencePtr>& sequences() const;
   const SharedMap<Oid, TypePtr>& types() const;
   const SharedMap<Oid, CollationPtr>& collations() const;
+  const SharedMap<Oid, RoutinePtr>& routines() const;
+  const SharedMap<Oid, ExtensionPtr>& extensions() const;
   const SharedMap<Oid, SchemaDescriptor>& schemas() const;
   const SharedMap<Oid, RolePtr>& roles() const;
   const SharedMap<Oid, DatabasePtr>& databases() const;
@@ -117,5 +130,9 @@ class CatalogSnapshot {
 };
 
 using SnapshotPtr = std::shared_ptr<const CatalogSnapshot>;
+
+// Return the OIDs of the relations, types and routines that the object depends on.
+std::vector<Oid> ObjectsUsedBy(const RoutineDescriptor& routine);
+std::vector<Oid> ObjectsUsedBy(const PolicyDescriptor& policy);
 
 }  // namespace borealis::catalog

@@ -109,6 +109,22 @@ void Set(Oid oid, const TypePtr& type, DatabaseContents* in) {
   PutOrErase(&in->types, oid, type);
 }
 
+void Set(Oid oid, const RoutinePtr& routine, DatabaseContents* in) {
+  if (const RoutinePtr* old = in->routines.Find(oid)) {
+    in->routines_by_name.Erase({(*old)->name, oid});
+    in->routines_digest ^= std::hash<Bytes>()(Encode(**old));
+  }
+  if (routine != nullptr) {
+    in->routines_by_name.Put({routine->name, oid}, true);
+    in->routines_digest ^= std::hash<Bytes>()(Encode(*routine));
+  }
+  PutOrErase(&in->routines, oid, routine);
+}
+
+void Set(Oid oid, const ExtensionPtr& extension, DatabaseContents* in) {
+  PutOrErase(&in->extensions, oid, extension);
+}
+
 void Set(Oid oid, const CollationPtr& collation, DatabaseContents* in) {
   PutOrErase(&in->collations, oid, collation);
 }
@@ -146,6 +162,8 @@ void NoteStale(const CollationDescriptor&, const DatabaseContents&,
                ClusterContents::StaleLinks* stale) {
   stale->all = true;
 }
+void NoteStale(const RoutineDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
+void NoteStale(const ExtensionDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
 void NoteStale(const SequenceDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
 void NoteStale(const SchemaDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
 
@@ -179,7 +197,9 @@ Status ApplyInDatabase(const CatalogSnapshot::Change& change, uint32_t id,
   const bool empty = contents->schemas.begin() == contents->schemas.end() &&
                      contents->tables.begin() == contents->tables.end() &&
                      contents->sequences.begin() == contents->sequences.end() &&
-                     contents->types.begin() == contents->types.end();
+                     contents->types.begin() == contents->types.end() &&
+                     contents->routines.begin() == contents->routines.end() &&
+                     contents->extensions.begin() == contents->extensions.end();
   if (!empty) cluster->contents.Put(database, std::move(contents));
   return Status::Ok();
 }
@@ -200,6 +220,8 @@ Status ClusterContents::Apply(const CatalogSnapshot::Change& change) {
   if (table == kSchemasTable) return ApplyInDatabase(change, id, DecodeSchema, this);
   if (table == kTypesTable) return ApplyInDatabase(change, id, DecodeType, this);
   if (table == kCollationsTable) return ApplyInDatabase(change, id, DecodeCollation, this);
+  if (table == kRoutinesTable) return ApplyInDatabase(change, id, DecodeRoutine, this);
+  if (table == kExtensionsTable) return ApplyInDatabase(change, id, DecodeExtension, this);
   if (table == kRolesTable) {
     ASSIGN_OR_RETURN(const RolePtr role, DecodeRow(value, DecodeRole));
     PutOrErase(&roles, id, role);

@@ -26,12 +26,16 @@ struct DatabaseContents {
   SharedMap<Oid, TypePtr> types;
   SharedMap<Oid, CollationPtr> collations;
   SharedMap<Oid, SchemaDescriptor> schemas;
+  SharedMap<Oid, RoutinePtr> routines;
+  SharedMap<Oid, ExtensionPtr> extensions;
   // Derived from those.
   SharedMap<Name, Relation> relations_by_name;
   SharedMap<Oid, Relation> relations_by_oid;
   SharedMap<Name, Oid> types_by_name;
   SharedMap<Oid, Oid> types_by_array;
   SharedMap<std::string, Oid> schemas_by_name;
+  SharedMap<std::pair<std::string, Oid>, bool> routines_by_name;
+  uint64_t routines_digest = 0;  // the XOR of the hashes of their rows
   // The user-defined types that a column or domain has, or once had.
   SharedMap<Oid, bool> types_in_use;
   // By referenced table and child: positions in the child's constraints.

@@ -39,6 +39,8 @@ struct Profile;
 
 namespace borealis::executor {
 
+class CodeHost;  // code_host.h
+
 // What an execution borrows from its session, for its whole life.
 struct ExecContext {
   txn::Txn* txn = nullptr;
@@ -62,6 +64,7 @@ struct ExecContext {
   size_t work_mem = 4u << 20;
   std::string temp_directory = {};      // for spill files; empty: nothing spills
   planner::Profile* profile = nullptr;  // of EXPLAIN ANALYZE
+  CodeHost* code = nullptr;             // runs triggers; may be null if the plan runs no code
 };
 
 class Execution {

@@ -33,6 +33,7 @@ using OperatorPtr = std::unique_ptr<Operator>;
 
 class Spool;
 class StatementChanges;
+class BeforeImages;
 struct CteState;
 
 class ExecState : public sql::SubplanRunner {
@@ -51,6 +52,8 @@ class ExecState : public sql::SubplanRunner {
   const planner::PlanNode* locked_target = nullptr;
   // The changes of rows that this turn has collected. Shared, so that the type may be incomplete.
   std::shared_ptr<StatementChanges> changes;
+  // Hides from this execution's scans what its functions and triggers write. May be null.
+  std::shared_ptr<BeforeImages> before_images;
   // The rows of the last iteration of each recursive union that is under way.
   std::map<int, const Spool*> work_tables;
 

@@ -66,12 +66,27 @@ enum class TargetKind : uint8_t {
   kCollation,
   kExtension,
   kFunction,
+  kProcedure,
+  kRoutine,
+  kAggregate,
+  kTrigger,
+  kPolicy,
+};
+
+// The argument types that select one of the routines of a name. Without them it must be the only
+// one.
+struct Signature {
+  bool given = false;
+  std::vector<TypeName> inputs = {};
+  // No argument has a mode, so for a procedure the list may also be that of all its parameters.
+  bool may_include_outputs = false;
 };
 
 struct ObjectRef {
   TargetKind kind = TargetKind::kTable;
   QualifiedName name;
-  std::string member;  // the column or constraint of the object that `name` names
+  std::string member;  // the column, constraint, trigger or policy of the object that `name` names
+  Signature signature = {};
 };
 
 struct PrivilegeRef {
@@ -93,6 +108,7 @@ struct GrantStmt final : Statement {
   PrivilegeChange change;
   bool all_in_schema = false;  // `objects` are schemas
   std::vector<QualifiedName> objects;
+  std::vector<Signature> signatures;  // parallel to `objects`
   std::optional<RoleRef> grantor;
 };
 

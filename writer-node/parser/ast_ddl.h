@@ -135,7 +135,10 @@ enum class AlterAction : uint8_t {
   kSetUnlogged,
   kCluster,  // CLUSTER ON name, SET WITHOUT CLUSTER
   kReplicaIdentity,
-  kAlreadySo,  // asks for what always holds: SET WITHOUT OIDS, DISABLE ROW LEVEL SECURITY
+  kTriggerState,  // `number` is the letter of pg_trigger.tgenabled; no `name`: all of the user's
+  kRowSecurity,   // `number` is 1 or 0
+  kForceRowSecurity,
+  kAlreadySo,  // asks for what always holds: SET WITHOUT OIDS
 };
 struct AlterCommand {
   AlterAction action = AlterAction::kAddColumn;

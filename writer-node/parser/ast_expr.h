@@ -15,6 +15,7 @@ struct TypeName {
   std::vector<int32_t> modifiers;  // varchar(10): {10}; numeric(10,2): {10, 2}; empty: none
   int array_dimensions = 0;        // text[][]: 2
   int location = -1;
+  bool of_column = false;  // table.column%TYPE, in the signature of a routine
 };
 
 enum class ExprKind : uint8_t {
@@ -205,6 +206,7 @@ struct FunctionCall final : Expr {
   bool grouping = false;               // GROUPING(args); the name is "grouping"
   bool sql_syntax = false;             // written with key words, like EXTRACT(a FROM b)
   std::unique_ptr<WindowSpec> over;
+  bool procedure = false;  // it is that of CALL
 };
 
 struct CaseWhen {

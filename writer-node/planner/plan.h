@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "writer-node/binder/code_use.h"
 #include "writer-node/binder/privileges.h"
 #include "writer-node/planner/plan_dml.h"
 #include "writer-node/planner/plan_node.h"
@@ -212,6 +213,7 @@ struct Plan {
   // statement has no range to certify. With one DML node above: the fast auto-commit path.
   bool point_access_only = false;
   bool calls_volatile = false;
+  binder::CodeUse code;
   bool reads_virtual_tables = false;
   // Stored tables it was made for: if any is now defined otherwise, or gone, plan again. (The same
   // schema version is not enough: DDL that was rolled back had taken it as well.)

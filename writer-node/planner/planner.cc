@@ -97,7 +97,8 @@ std::shared_ptr<Plan> Planner::Run() {
   for (size_t i = 0; i < plan_->visible && i < outputs.size(); ++i) {
     plan_->columns[i].origin = {outputs[i].table_oid, outputs[i].attnum};
   }
-  plan_->point_access_only = ReadsPointsOnly(*plan_);
+  plan_->code = std::move(statement_->code);
+  plan_->point_access_only = !plan_->code.runs && ReadsPointsOnly(*plan_);
   CopyDependencies(statement_, plan_.get());
   return plan_;
 }

@@ -176,6 +176,11 @@ SqlResult<CatalogObject> CatalogChange::FindObject(parser::TargetKind kind,
     case TargetKind::kRole:
     case TargetKind::kExtension:
     case TargetKind::kFunction:
+    case TargetKind::kProcedure:
+    case TargetKind::kRoutine:
+    case TargetKind::kAggregate:
+    case TargetKind::kTrigger:
+    case TargetKind::kPolicy:
       break;
   }
   return sql::FeatureNotSupported("this statement on a function or an extension");

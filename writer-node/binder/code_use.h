@@ -1,0 +1,25 @@
+// Declares what a statement and its plan record about the user-defined code that they use.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace borealis::binder {
+
+struct CodeUse {
+  // It calls user-defined functions or fires triggers, which may run statements of their own.
+  bool runs = false;
+  bool calls_volatile = false;  // one of the functions is volatile, and so may write
+  // Of the catalog that it was bound against. Any new or changed routine can change its meaning.
+  uint64_t routines_digest = 0;
+  // Owns the user-defined functions and aggregates that it points to.
+  std::vector<std::shared_ptr<const void>> routines;
+  // Not 0 if it uses a table with row-level security. Roles decide which policies apply, so it
+  // stands only for the catalog of this number.
+  uint64_t policies_catalog = 0;
+  std::string restricted_table;  // the name of a table whose policies it applies
+};
+
+}  // namespace borealis::binder
