@@ -1,0 +1,1 @@
+borealis_module(cron DEPS base)
