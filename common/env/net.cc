@@ -8,6 +8,7 @@
 #include "common/base/check.h"
 #include "common/env/asio_loop.h"
 #include "common/env/asio_stream.h"
+#include "common/env/resolver.h"
 
 namespace borealis::env {
 namespace {
@@ -115,31 +116,38 @@ class Connector : public std::enable_shared_from_this<Connector> {
       : loop_(loop),
         address_(std::move(address)),
         done_(std::move(done)),
-        resolver_(loop.impl().io),
         socket_(loop.impl().io) {}
 
-  void Start(const HostPort& target, Duration timeout) {
+  void Start(Resolver& resolver, const HostPort& target, Duration timeout) {
     timer_ = loop_.RunAfter(timeout, [self = shared_from_this()] {
       self->timer_ = TimerId::kNone;
       self->Finish(DeadlineExceeded("connect to " + self->address_ + ": timed out"));
       asio::error_code ignored;
-      self->resolver_.cancel();
       self->socket_.close(ignored);
     });
     asio::error_code not_numeric;
     asio::ip::address numeric = asio::ip::make_address(target.host, not_numeric);
     if (!not_numeric) return Connect({tcp::endpoint(numeric, target.port)});
-    resolver_.async_resolve(target.host, std::to_string(target.port),
-                            tcp::resolver::numeric_service,
-                            [self = shared_from_this()](const asio::error_code& error,
-                                                        tcp::resolver::results_type found) {
-                              if (!self->done_) return;
-                              if (error) return self->Fail(error);
-                              self->Connect({found.begin(), found.end()});
-                            });
+    // The timer keeps this alive for as long as the answer is of use.
+    resolver.Resolve(target.host, [weak = weak_from_this(),
+                                   port = target.port](const Resolver::Addresses& found) {
+      const auto self = weak.lock();
+      if (self != nullptr && self->done_) self->OnResolved(found, port);
+    });
   }
 
  private:
+  void OnResolved(const Resolver::Addresses& found, uint16_t port) {
+    if (!found.ok()) return Finish(found.status().WithContext("connect to " + address_));
+    std::vector<tcp::endpoint> endpoints;
+    for (const std::string& text : *found) {
+      asio::error_code error;
+      const asio::ip::address address = asio::ip::make_address(text, error);
+      if (!error) endpoints.emplace_back(address, port);
+    }
+    Connect(std::move(endpoints));
+  }
+
   void Connect(std::vector<tcp::endpoint> endpoints) {
     endpoints_ = std::move(endpoints);
     asio::async_connect(
@@ -165,7 +173,6 @@ class Connector : public std::enable_shared_from_this<Connector> {
   AsioLoop& loop_;
   const std::string address_;
   Network::OnConnect done_;  // empty once run
-  tcp::resolver resolver_;
   tcp::socket socket_;
   std::vector<tcp::endpoint> endpoints_;
   TimerId timer_ = TimerId::kNone;
@@ -173,7 +180,7 @@ class Connector : public std::enable_shared_from_this<Connector> {
 
 class AsioNetwork : public Network {
  public:
-  explicit AsioNetwork(AsioLoop& loop) : loop_(loop) {}
+  explicit AsioNetwork(AsioLoop& loop) : loop_(loop), resolver_(loop) {}
 
   Loop& loop() override { return loop_; }
 
@@ -197,7 +204,8 @@ class AsioNetwork : public Network {
       loop_.Post([done = std::move(done), s = target.status()]() mutable { done(s); });
       return;
     }
-    std::make_shared<Connector>(loop_, address, std::move(done))->Start(*target, timeout);
+    std::make_shared<Connector>(loop_, address, std::move(done))
+        ->Start(resolver_, *target, timeout);
   }
 
  private:
@@ -221,6 +229,7 @@ class AsioNetwork : public Network {
   }
 
   AsioLoop& loop_;
+  Resolver resolver_;
 };
 
 }  // namespace
