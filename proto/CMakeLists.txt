@@ -1,1 +1,1 @@
-borealis_module(proto EXTERNAL protobuf PROTO admin.proto)
+borealis_module(proto EXTERNAL protobuf PROTO admin.proto fault.proto)

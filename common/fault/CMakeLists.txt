@@ -1,0 +1,1 @@
+borealis_module(fault DEPS base env proto rpc TEST_DEPS testing)
