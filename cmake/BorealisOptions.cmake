@@ -17,6 +17,10 @@ set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
 add_compile_options(-Wall -Wextra -Wno-unused-parameter -fno-omit-frame-pointer)
 # Modules are static libraries: nobody replaces their functions at run time, so they may be inlined.
 add_compile_options(-fno-semantic-interposition)
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
+  # Members and writers of both architectures must compute the same bytes and the same floats.
+  add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
 option(BOREALIS_WERROR "Treat warnings as errors" ON)
 if(BOREALIS_WERROR)
   add_compile_options(-Werror)

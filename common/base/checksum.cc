@@ -5,6 +5,9 @@
 #include <array>
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#elif defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
 #endif
 
 namespace borealis {
@@ -40,13 +43,22 @@ __attribute__((target("sse4.2"))) uint32_t ExtendHardware(uint32_t crc32, ByteVi
   return tail;
 }
 const bool kHaveHardware = __builtin_cpu_supports("sse4.2");
+#elif defined(__aarch64__)
+__attribute__((target("+crc"))) uint32_t ExtendHardware(uint32_t crc, ByteView data) {
+  const char* p = data.data();
+  size_t n = data.size();
+  for (; n >= 8; p += 8, n -= 8) crc = __crc32cd(crc, GetU64(p));
+  for (; n > 0; p++, n--) crc = __crc32cb(crc, static_cast<uint8_t>(*p));
+  return crc;
+}
+const bool kHaveHardware = (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
 #endif
 
 }  // namespace
 
 uint32_t Crc32cExtend(uint32_t crc, ByteView data) {
   crc = ~crc;
-#if defined(__x86_64__)
+#if defined(__x86_64__) || defined(__aarch64__)
   if (kHaveHardware) return ~ExtendHardware(crc, data);
 #endif
   return ~ExtendPortable(crc, data);
