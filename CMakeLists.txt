@@ -17,9 +17,11 @@ foreach(area proto common storage-node writer-node operator chaos bench tests/si
   endif()
 endforeach()
 
-# The programs that go into the images.
+# The programs that go into the images, and the command line tool.
+file(STRINGS images/programs programs)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS images/programs)
+list(TRANSFORM programs PREPEND borealis-)
 add_custom_target(programs)
-add_dependencies(programs borealis-storage borealis-writer borealis-ctl borealis-operator
-                 borealis-chaos)
+add_dependencies(programs ${programs} borealis-ctl)
 
 borealis_write_module_list()

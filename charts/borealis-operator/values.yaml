@@ -1,5 +1,5 @@
 # Operators that run. One works at a time (it holds the Lease borealis-operator in the release's namespace); the others
-# take over within 10 s of its death. 1 to 5.
+# take over within 12 s of its death. 1 to 5.
 replicas: 2
 
 # The only namespace whose clusters are looked after. Empty: all namespaces. With a name, the operator's rights end at
@@ -9,12 +9,19 @@ watchNamespace: ""
 
 # The images of the operator, and of the pods that it makes.
 image:
-  # Where all images come from: <registry>/borealis-operator, -storage, -writer and -chaos.
+  # Where all images come from: <registry>/borealis-operator, -storage, -writer and so on.
   registry: localhost
   # Their tag.
   tag: dev
   # IfNotPresent, Always or Never; also of the pods that the operator makes.
   pullPolicy: IfNotPresent
+
+# The images of other releases, by the value of a cluster's spec.version that selects them. For example:
+#   "0.1": {storage: registry.example/borealis-storage:0.1, writer: registry.example/borealis-writer:0.1}
+releases: {}
+
+# Lets whoever has the role admin, edit or view in a namespace use the resources of Borealis there.
+aggregateRoles: true
 
 # Names of Secrets with credentials for the registry, for the operator's own pods.
 imagePullSecrets: []

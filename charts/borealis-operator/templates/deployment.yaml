@@ -26,29 +26,22 @@ spec:
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
-      {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        seccompProfile: {type: RuntimeDefault}
+      {{- include "borealis.pullSecrets" . | nindent 6 }}
+      {{- include "borealis.podSecurity" . | nindent 6 }}
       containers:
         - name: operator
           image: {{ .Values.image.registry }}/borealis-operator:{{ .Values.image.tag }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
-            - --http-listen=0.0.0.0:8080
+            - --http-listen=:8080
             - --log-level={{ .Values.logLevel }}
             - --storage-image={{ .Values.image.registry }}/borealis-storage:{{ .Values.image.tag }}
             - --writer-image={{ .Values.image.registry }}/borealis-writer:{{ .Values.image.tag }}
             - --chaos-image={{ .Values.image.registry }}/borealis-chaos:{{ .Values.image.tag }}
             - --image-pull-policy={{ .Values.image.pullPolicy }}
+            {{- range $version, $images := .Values.releases }}
+            - --release={{ $version }}={{ $images.storage }},{{ $images.writer }}
+            {{- end }}
             {{- with .Values.watchNamespace }}
             - --namespace={{ . }}
             {{- end }}
@@ -67,11 +60,7 @@ spec:
           {{- with .Values.resources }}
           resources: {{- toYaml . | nindent 12 }}
           {{- end }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            runAsNonRoot: true
-            capabilities: {drop: [ALL]}
+          {{- include "borealis.containerSecurity" . | nindent 10 }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -1,0 +1,63 @@
+"""Writes the software bill of materials (CycloneDX 1.5) of programs built on this Debian."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import pathlib
+import re
+import urllib.parse
+from collections.abc import Sequence
+from typing import Any
+
+from commands import ProviderError, read, run
+
+# What ldd does not show: static and header-only libraries, and data. These are listed for the
+# release as a whole.
+BUILT_IN = ("librocksdb-dev", "libasio-dev", "nlohmann-json3-dev", "libxxhash-dev", "tzdata")
+
+
+def package_of(library: str) -> str:
+    # dpkg knows a file under only one of the names that the merged /usr gives it.
+    real = os.path.realpath(library)
+    for path in (real, real.removeprefix("/usr")):
+        found = run("dpkg-query", "--search", path, check=False)
+        if owner := re.search(r"^([a-z0-9][a-z0-9+.-]+)(:\w+)?: /", found.stdout, re.M):
+            return owner[1]
+    raise ProviderError(f"{library} belongs to no Debian package, so the SBOM cannot name it")
+
+
+def runtime_packages(program: pathlib.Path) -> list[str]:
+    """Returns the Debian packages of the shared libraries that the program loads."""
+    return sorted({package_of(path) for path in re.findall(r"(/\S+) \(0x", read("ldd", program))})
+
+
+def package_component(name: str) -> dict[str, str]:
+    fields = read("dpkg-query", "--show", "--showformat=${Version} ${Architecture}\n", name)
+    version, architecture = fields.split()[:2]
+    purl = f"pkg:deb/debian/{name}@{urllib.parse.quote(version)}?arch={architecture}"
+    return {"type": "library", "bom-ref": name, "name": name, "version": version, "purl": purl}
+
+
+def describe(programs: Sequence[pathlib.Path], version: str) -> dict[str, Any]:
+    def application(name: str) -> dict[str, Any]:
+        licenses = [{"license": {"id": "Apache-2.0"}}]
+        return dict(type="application", name=name, version=version, licenses=licenses) | {
+            "bom-ref": name
+        }
+
+    needs = {program.name: runtime_packages(program) for program in programs}
+    components: list[Any] = []
+    for program in programs:
+        digest = {"alg": "SHA-256", "content": hashlib.sha256(program.read_bytes()).hexdigest()}
+        components.append(application(program.name) | {"hashes": [digest]})
+    components += map(package_component, sorted(set(BUILT_IN).union(*needs.values())))
+    needs["borealis"] = [*needs, *BUILT_IN]
+    return {
+        "bomFormat": "CycloneDX",
+        "specVersion": "1.5",
+        "version": 1,
+        "metadata": {"component": application("borealis")},
+        "components": components,
+        "dependencies": [{"ref": name, "dependsOn": needed} for name, needed in needs.items()],
+    }
