@@ -1,1 +1,1 @@
-borealis_module(chaos_sql DEPS base env PRIVATE_EXTERNAL libpq)
+borealis_module(chaos_sql DEPS base env sql_client)

@@ -1,9 +1,9 @@
-#include "chaos/sql/connection.h"
+#include "common/sql_client/connection.h"
 
 #include <libpq-fe.h>
 #include <poll.h>
 
-namespace borealis::chaos {
+namespace borealis::sql_client {
 
 struct Connection::Impl {
   PGconn* conn = nullptr;
@@ -84,16 +84,29 @@ bool Connection::usable() const {
   return !impl_->broken && PQstatus(impl_->conn) == CONNECTION_OK;
 }
 
+Result<std::string> Connection::ScramVerifier(const std::string& password) const {
+  const std::unique_ptr<char, void (*)(void*)> verifier(
+      PQencryptPasswordConn(impl_->conn, password.c_str(), "", "scram-sha-256"), PQfreemem);
+  if (verifier == nullptr) return Internal(FirstLine(PQerrorMessage(impl_->conn)));
+  return std::string(verifier.get());
+}
+
 Result<std::unique_ptr<Connection>> Connection::Open(const Target& target, const Credentials& who,
                                                      env::Duration timeout) {
-  const char* keys[] = {
-      "host",    "port",        "user", "password", "dbname", "sslmode", "application_name",
-      "options", "sslrootcert", nullptr};
-  const char* values[] = {target.host.c_str(),  target.port.c_str(),
-                          who.user.c_str(),     who.password.c_str(),
-                          who.database.c_str(), who.tls_ca.empty() ? "prefer" : "verify-full",
-                          "borealis-chaos",     "",
-                          who.tls_ca.c_str(),   nullptr};
+  const char* keys[] = {"host",        "port",    "user",        "password",         "dbname",
+                        "sslmode",     "options", "sslrootcert", "application_name", "channel_binding",
+                        nullptr};
+  const char* values[] = {target.host.c_str(),
+                          target.port.c_str(),
+                          who.user.c_str(),
+                          who.password.c_str(),
+                          who.database.c_str(),
+                          who.tls_ca.empty() ? "prefer" : "verify-full",
+                          "",
+                          who.tls_ca.c_str(),
+                          who.application.c_str(),
+                          who.bind_channel ? "require" : "prefer",
+                          nullptr};
   auto impl = std::make_unique<Impl>();
   impl->target = target.name;
   impl->conn = PQconnectStartParams(keys, values, 0);
@@ -155,4 +168,4 @@ Answer Connection::Execute(const std::string& sql, const std::vector<std::string
   return answer;
 }
 
-}  // namespace borealis::chaos
+}  // namespace borealis::sql_client
