@@ -71,7 +71,7 @@ struct AdminClient::Impl {
   void Retire(const std::shared_ptr<Connection>& connection);
   void Finish(std::shared_ptr<Call> call);
 
-  std::shared_ptr<const tls::Credentials> credentials;  // null: no TLS
+  CredentialsOf credentials_of;
   std::mutex mu;
   std::condition_variable changed;
   bool stopping = false;                                           // guarded by mu
@@ -93,7 +93,7 @@ std::shared_ptr<AdminClient::Impl::Connection> AdminClient::Impl::Connect(
     return unused;
   });
   std::shared_ptr<const tls::Material> material;
-  if (credentials != nullptr) material = credentials->current();
+  if (const auto credentials = credentials_of(target)) material = credentials->current();
   std::shared_ptr<Connection>& connection = connections[target];
   if (connection == nullptr || connection->material != material) {
     Retire(connection);
@@ -139,7 +139,13 @@ void AdminClient::Impl::Finish(std::shared_ptr<Call> call) {
 AdminClient::AdminClient(std::shared_ptr<const tls::Credentials> credentials)
     : impl_(std::make_unique<Impl>()) {
   TameGrpcLog();
-  impl_->credentials = std::move(credentials);
+  impl_->credentials_of = [all = std::move(credentials)](const std::string&) { return all; };
+}
+
+std::unique_ptr<AdminClient> AdminClient::ForTargets(CredentialsOf credentials_of) {
+  auto client = std::make_unique<AdminClient>();
+  client->impl_->credentials_of = std::move(credentials_of);
+  return client;
 }
 
 AdminClient::~AdminClient() {

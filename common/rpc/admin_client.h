@@ -17,6 +17,10 @@ class AdminClient {
   // With credentials every connection is TLS, and the other end must be a member or writer of their
   // cluster; connections made after a reload use the new ones, and so does the next call.
   explicit AdminClient(std::shared_ptr<const tls::Credentials> credentials = nullptr);
+  // Asks `credentials_of` at each call, on the calling thread. Null means no TLS for that target.
+  using CredentialsOf =
+      std::function<std::shared_ptr<const tls::Credentials>(const std::string& target)>;
+  static std::unique_ptr<AdminClient> ForTargets(CredentialsOf credentials_of);
   ~AdminClient();  // cancels and awaits running calls
 
   // Blocks the calling thread: never on a loop or in a fiber. kUnavailable when the target cannot

@@ -55,6 +55,21 @@ Result<std::shared_ptr<Credentials>> Credentials::Load(Files files, Purpose purp
   return credentials;
 }
 
+Result<std::shared_ptr<const Credentials>> Credentials::FromPem(std::string certificate_pem,
+                                                                std::string key_pem,
+                                                                std::string ca_pem,
+                                                                const env::Clock& clock) {
+  const std::shared_ptr<Credentials> credentials(new Credentials(
+      {"tls.crt", "tls.key", "ca.crt"}, Purpose::kCluster, env::PosixFileSystem(), clock));
+  auto material = std::make_shared<Material>();
+  material->certificate_pem = std::move(certificate_pem);
+  material->key_pem = std::move(key_pem);
+  material->ca_pem = std::move(ca_pem);
+  RETURN_IF_ERROR(credentials->Check(material.get()));
+  credentials->current_ = std::move(material);
+  return std::shared_ptr<const Credentials>(credentials);
+}
+
 std::shared_ptr<const Material> Credentials::current() const {
   const std::lock_guard lock(mu_);
   return current_;

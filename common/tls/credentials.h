@@ -54,6 +54,11 @@ class Credentials {
                                                    env::FileSystem& file_system,
                                                    const env::Clock& clock);
 
+  // Does the same for a cluster's certificate that is not in files. The result never changes.
+  static Result<std::shared_ptr<const Credentials>> FromPem(std::string certificate_pem,
+                                                            std::string key_pem, std::string ca_pem,
+                                                            const env::Clock& clock);
+
   std::shared_ptr<const Material> current() const;
   // Reads the files again. True: they had changed, and new connections use them from now on. False:
   // unchanged. An error, as for Load() or because they name somebody else: the old ones stay.

@@ -46,6 +46,18 @@ Flags RegisterClientFlags(config::Registry& registry, const Flags& cluster) {
   };
 }
 
+config::Param<std::string> RegisterModeFlag(config::Registry& registry) {
+  return registry.Enum(Named("tls-mode",
+                             "Step of switching TLS on in a running cluster: accept and dial also "
+                             "accept plain connections, and accept dials without TLS."),
+                       "require", {"accept", "dial", "require"});
+}
+
+Mode ModeOf(const config::Param<std::string>& flag) {
+  if (*flag == "accept") return Mode::kAccept;
+  return *flag == "dial" ? Mode::kDial : Mode::kRequire;
+}
+
 Result<std::shared_ptr<Credentials>> LoadFromFlags(const Flags& flags, Purpose purpose) {
   const bool with_ca = purpose == Purpose::kCluster;
   std::vector<config::Param<std::string>> explicit_flags = {flags.certificate, flags.key};

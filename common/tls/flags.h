@@ -6,6 +6,7 @@
 
 #include "common/config/config.h"
 #include "common/tls/credentials.h"
+#include "common/tls/mode.h"
 
 namespace borealis::tls {
 
@@ -19,6 +20,10 @@ Flags RegisterFlags(config::Registry& registry);
 // --client-tls-dir, or --client-tls-cert and --client-tls-key, of a server of SQL clients; looked
 // at again as often as --tls-reload-interval says.
 Flags RegisterClientFlags(config::Registry& registry, const Flags& cluster);
+
+// Registers --tls-mode, for programs that exchange frames.
+config::Param<std::string> RegisterModeFlag(config::Registry& registry);
+Mode ModeOf(const config::Param<std::string>& flag);
 
 // Null when no flag is given: no TLS. kInvalidArgument with a sentence for flags that do not go
 // together and for files that cannot be used.

@@ -10,6 +10,7 @@ Program::Program(env::Network& plain, ProgramOptions options, obs::Registry& met
   if (options.cluster != nullptr) {
     NetworkOptions network;
     network.stream.stats = &stats_;
+    network.mode = options.mode;
     network.on_refused = [logger](const std::string& peer, const Status& why) {
       logger.Warning("a connection was refused", {{"peer", peer}, {"why", why}});
     };

@@ -9,6 +9,7 @@
 #include "common/obs/log.h"
 #include "common/obs/metrics.h"
 #include "common/tls/credentials.h"
+#include "common/tls/mode.h"
 #include "common/tls/reloader.h"
 #include "common/tls/tls_stream.h"
 
@@ -18,6 +19,7 @@ struct ProgramOptions {
   std::shared_ptr<Credentials> cluster;  // null: channels are plain
   std::shared_ptr<Credentials> clients;  // of SQL, or null; only watched here
   env::Duration reload_interval{};
+  Mode mode = Mode::kRequire;
 };
 
 // Outlives what uses its network. Everything else is borrowed and outlives it.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <atomic>
 
+#include "common/tls/sniff.h"
+
 namespace borealis::tls {
 namespace {
 
@@ -15,6 +17,17 @@ struct Accepting {
   std::atomic<size_t> handshaking{0};
 };
 
+void StartHandshake(const std::shared_ptr<Accepting>& state, std::unique_ptr<env::Stream> stream) {
+  const std::string peer = stream->peer_address();
+  StartServer(std::move(stream), state->credentials->current(), state->options.stream,
+              [state, peer](Result<std::unique_ptr<env::Stream>> ready) {
+                --state->handshaking;
+                if (state->stopped) return;
+                if (ready.ok()) return state->on_accept(std::move(*ready));
+                if (state->options.on_refused) state->options.on_refused(peer, ready.status());
+              });
+}
+
 void Accept(const std::shared_ptr<Accepting>& state, std::unique_ptr<env::Stream> stream) {
   if (state->stopped) return;
   const std::string peer = stream->peer_address();
@@ -25,13 +38,13 @@ void Accept(const std::shared_ptr<Accepting>& state, std::unique_ptr<env::Stream
     }
     return;
   }
-  StartServer(std::move(stream), state->credentials->current(), state->options.stream,
-              [state, peer](Result<std::unique_ptr<env::Stream>> ready) {
-                --state->handshaking;
-                if (state->stopped) return;
-                if (ready.ok()) return state->on_accept(std::move(*ready));
-                if (state->options.on_refused) state->options.on_refused(peer, ready.status());
-              });
+  if (state->options.mode == Mode::kRequire) return StartHandshake(state, std::move(stream));
+  Sniff(std::move(stream), state->options.stream.handshake_timeout,
+        [state](std::unique_ptr<env::Stream> sniffed, bool is_tls) {
+          if (is_tls) return StartHandshake(state, std::move(sniffed));
+          --state->handshaking;
+          if (sniffed != nullptr && !state->stopped) state->on_accept(std::move(sniffed));
+        });
 }
 
 class TlsListener : public env::Listener {
@@ -76,6 +89,7 @@ class TlsNetwork : public env::Network {
   }
 
   void Connect(const std::string& address, env::Duration timeout, OnConnect done) override {
+    if (options_.mode == Mode::kAccept) return below_.Connect(address, timeout, std::move(done));
     const env::MonotonicTime deadline = loop().clock().Monotonic() + timeout;
     below_.Connect(
         address, timeout,

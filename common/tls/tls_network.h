@@ -1,4 +1,4 @@
-// A Network whose every connection is TLS between programs of one cluster.
+// A Network whose connections are TLS between programs of one cluster.
 #pragma once
 
 #include <functional>
@@ -7,6 +7,7 @@
 
 #include "common/env/net.h"
 #include "common/tls/credentials.h"
+#include "common/tls/mode.h"
 #include "common/tls/tls_stream.h"
 
 namespace borealis::tls {
@@ -18,6 +19,7 @@ struct NetworkOptions {
   size_t handshakes_max = 256;
   // An accepted connection was refused. On the connection's loop.
   std::function<void(const std::string& peer_address, const Status& why)> on_refused = {};
+  Mode mode = Mode::kRequire;
 };
 
 // Wraps `below`, which it borrows. Each connection uses the credentials that are current when it is
