@@ -97,21 +97,25 @@ const Parameter* Registry::Find(std::string_view name) const {
   return it == parameters_.end() ? nullptr : &*it;
 }
 
+Result<Value> ReadValue(const Parameter& parameter, const std::string& text) {
+  std::optional<Value> value = ParseValue(parameter, text);
+  if (!value) {
+    return InvalidArgument("parameter " + parameter.name + ": value \"" + text + "\" is not " +
+                           TypeText(parameter.type) + "; allowed: " + AllowedText(parameter));
+  }
+  if (!InRange(parameter, *value)) {
+    return InvalidArgument("parameter " + parameter.name + ": value \"" + text +
+                           "\" is out of range; allowed: " + AllowedText(parameter));
+  }
+  return *std::move(value);
+}
+
 Status Registry::Set(std::string_view name, const std::string& text, std::string source) {
   auto* parameter = const_cast<Parameter*>(Find(name));  // of this object, which is not const
   if (parameter == nullptr) {
     return InvalidArgument("unknown parameter " + std::string(name));
   }
-  std::optional<Value> value = ParseValue(*parameter, text);
-  if (!value) {
-    return InvalidArgument("parameter " + parameter->name + ": value \"" + text + "\" is not " +
-                           TypeText(parameter->type) + "; allowed: " + AllowedText(*parameter));
-  }
-  if (!InRange(*parameter, *value)) {
-    return InvalidArgument("parameter " + parameter->name + ": value \"" + text +
-                           "\" is out of range; allowed: " + AllowedText(*parameter));
-  }
-  parameter->value = std::move(*value);
+  ASSIGN_OR_RETURN(parameter->value, ReadValue(*parameter, text));
   parameter->source = std::move(source);
   return Status::Ok();
 }

@@ -101,7 +101,9 @@ void AddIdentity(RegistryBuilder* b) {
       .defaults = 1;
   b->Stable(
       "pg_is_in_recovery", {}, kBool, SQL_BODY {
-        *out = Datum::Bool(false);
+        SQL_SESSION_OR_RETURN(session);
+        SQL_ASSIGN_OR_RETURN(const auto standby, session->GetSetting("in_hot_standby", true));
+        *out = Datum::Bool(standby == "on");
         return {};
       });
   b->Stable(

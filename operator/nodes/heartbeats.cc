@@ -82,7 +82,8 @@ void Heartbeats::Settle(const std::string& group, const std::string& name, uint6
       return;
     }
     turned = node.suspect || node.beat.ready != beat->ready ||
-             node.beat.member_role != beat->member_role || node.beat.draining != beat->draining;
+             node.beat.member_role != beat->member_role || node.beat.draining != beat->draining ||
+             node.beat.settings != beat->settings;
     node.beat = *beat;
     node.beat.answered = true;
     node.since = clock_.Monotonic();

@@ -5,6 +5,7 @@
 
 #include "common/env/thread.h"
 #include "common/rpc/admin_client.h"
+#include "operator/nodes/credentials.h"
 #include "operator/nodes/heartbeats.h"
 #include "proto/admin.pb.h"
 
@@ -38,11 +39,24 @@ uint64_t BacklogOf(const v1::StorageStatusResponse& status) {
          ahead(status.certified_version(), status.applied_version());
 }
 
+Settings SettingsOf(const v1::NodeSettings& settings) {
+  return {settings.parameters_revision(),
+          {settings.restart_required().begin(), settings.restart_required().end()},
+          settings.certificates_digest()};
+}
+
+Load LoadOf(const v1::WriterLoad& load) {
+  return {load.cpu_millicores(), load.sessions_max(), load.commit_p99_us(),
+          load.statements(),     load.statement_us(), load.errors()};
+}
+
 class GrpcNodes final : public Nodes {
  public:
   GrpcNodes(std::function<void(const std::string&)> on_change,
             std::shared_ptr<const tls::Credentials> credentials)
-      : client_(std::make_unique<rpc::AdminClient>(std::move(credentials))),
+      : credentials_(std::move(credentials)),
+        client_(rpc::AdminClient::ForTargets(
+            [this](const std::string& address) { return credentials_.For(address); })),
         beats_(
             env::SystemClock(),
             [this](const Target& target, Heartbeats::Answer answer) {
@@ -62,7 +76,12 @@ class GrpcNodes final : public Nodes {
   }
 
   void SetTargets(const std::string& group, std::map<std::string, Target> targets) override {
+    credentials_.SetTargets(group, targets);
     beats_.SetTargets(group, std::move(targets));
+  }
+  void SetCredentials(const std::string& group,
+                      std::shared_ptr<const tls::Credentials> credentials) override {
+    credentials_.Set(group, std::move(credentials));
   }
   Beat Get(const std::string& group, const std::string& name) const override {
     return beats_.Get(group, name);
@@ -128,6 +147,23 @@ class GrpcNodes final : public Nodes {
     return status.ok() ? Internal("answered the crash, and still runs") : status;
   }
 
+  Result<std::vector<std::string>> Configure(const std::string& address, const ParameterSet& set,
+                                             bool dry_run) override {
+    v1::ConfigureRequest request;
+    request.set_dry_run(dry_run);
+    request.mutable_set()->set_revision(set.revision);
+    for (const auto& [name, value] : set.values) {
+      v1::Parameter* parameter = request.mutable_set()->add_parameters();
+      parameter->set_name(name);
+      parameter->set_value(value);
+    }
+    ASSIGN_OR_RETURN(const v1::ConfigureResponse response,
+                     (client_->Call<v1::ConfigureRequest, v1::ConfigureResponse>(
+                         address, "/borealis.v1.NodeAdmin/Configure", request, kCallTimeout)));
+    return std::vector<std::string>(response.restart_required().begin(),
+                                    response.restart_required().end());
+  }
+
  private:
   void Run() {
     std::unique_lock lock(mu_);
@@ -159,6 +195,7 @@ class GrpcNodes final : public Nodes {
             beat.backlog = BacklogOf(*answer);
             beat.group = GroupOf(*answer);
             beat.scrub = ScrubOf(answer->scrub());
+            beat.settings = SettingsOf(answer->settings());
             done(beat);
           });
       return;
@@ -173,12 +210,15 @@ class GrpcNodes final : public Nodes {
           beat.ready = answer->ready() && !answer->draining();
           beat.draining = answer->draining();
           beat.sessions = answer->sessions();
+          beat.settings = SettingsOf(answer->settings());
+          beat.load = LoadOf(answer->load());
           beat.leader_id = answer->leader_id();
           beat.applied_version = answer->applied_version();
           done(beat);
         });
   }
 
+  CredentialsByAddress credentials_;
   std::unique_ptr<rpc::AdminClient> client_;
   Heartbeats beats_;
   std::mutex mu_;

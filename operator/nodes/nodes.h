@@ -23,6 +23,7 @@ struct Target {
   // Who has to answer there: a member's id, a writer's name. A pod's address may be another's, also
   // another cluster's, before this one's end is known.
   std::string cluster_id = {}, node = {};
+  bool tls = false;  // is called with the credentials of its group
   friend bool operator==(const Target&, const Target&) = default;
 };
 
@@ -55,6 +56,26 @@ struct ScrubState {
   std::string log_damage;  // where; the member is to be replaced
 };
 
+// The parameters and certificates that a node runs with (proto/admin.proto, NodeSettings).
+struct Settings {
+  std::string parameters_revision;
+  std::vector<std::string> restart_required;
+  std::string certificates_digest;
+  friend bool operator==(const Settings&, const Settings&) = default;
+};
+
+// Describes the load of a writer (proto/admin.proto, WriterLoad).
+struct Load {
+  uint32_t cpu_millicores = 0, sessions_max = 0;
+  uint64_t commit_p99_us = 0;
+  uint64_t statements = 0, statement_us = 0, errors = 0;  // since the process started
+};
+
+struct ParameterSet {
+  std::string revision;
+  std::map<std::string, std::string> values;
+};
+
 // The last answer of a node, and how old it is.
 struct Beat {
   std::string cluster_id, node;  // as in Target: who it is from
@@ -73,6 +94,9 @@ struct Beat {
   uint64_t backlog = 0;
   Group group;  // a member's
   ScrubState scrub;
+  uint64_t disk_bytes = 0, disk_free_bytes = 0;  // a member's
+  Settings settings;
+  Load load;  // a writer's
 };
 
 // Whether a learner can take a voter's work. The leader looks at its log alone; but commits wait
@@ -103,6 +127,16 @@ class Nodes {
   virtual Result<uint64_t> Scrub(const std::string& address) = 0;
   // Ends the process as by SIGKILL. kOk: it had answered, and its connection has ended.
   virtual Status Crash(Role role, const std::string& address) = 0;
+  // Sets the certificate with which the group's targets are called, if they have `tls`.
+  virtual void SetCredentials(const std::string& /*group*/,
+                              std::shared_ptr<const tls::Credentials> /*credentials*/) {}
+  // Checks a parameter set at the node, and applies it unless `dry_run`. Returns the parameters
+  // that need a restart there; kInvalidArgument names a wrong one.
+  virtual Result<std::vector<std::string>> Configure(const std::string& /*address*/,
+                                                     const ParameterSet& /*set*/,
+                                                     bool /*dry_run*/) {
+    return Unsupported("these nodes take no parameters");
+  }
 };
 
 constexpr env::Duration kBeatEvery{500'000};
@@ -113,8 +147,8 @@ constexpr env::Duration kSuspectAfter{1'500'000};                           // l
 static_assert(kBeatEvery + kBeatTimeout + 2 * kTickEvery < kSuspectAfter);  // one lost answer
 
 // gRPC, a call to each target every kBeatEvery. `on_change` (one of gRPC's threads or its own) is
-// called with the group when a node's readiness, leadership or liveness turns. With credentials all
-// nodes are called by TLS, without them none is.
+// called with the group when a node's readiness, leadership or liveness turns. `credentials` are used
+// for nodes without Target::tls; null means no TLS for them.
 std::unique_ptr<Nodes> MakeNodes(std::function<void(const std::string& group)> on_change,
                                  std::shared_ptr<const tls::Credentials> credentials = nullptr);
 

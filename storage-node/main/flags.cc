@@ -91,6 +91,11 @@ void UseTls(const tls::Flags& tls_flags, Flags* flags) {
   if (!mine.ok()) Refuse((*credentials)->files().certificate + ": " + mine.message());
 }
 
+Status CheckTunedFlags(const tuning::FlagValues& flags) {
+  if (flags.at("heartbeat-ticks") < flags.at("election-ticks")) return Status::Ok();
+  return InvalidArgument("storage.heartbeat-ticks must be below storage.election-ticks");
+}
+
 }  // namespace
 
 Result<raft::MemberInfo> ParsePeer(const std::string& text) {
@@ -183,9 +188,15 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   auto level = registry.Enum(Named("log-level", "Least level that is logged."), "info",
                              {"debug", "info", "warning", "error"});
   const tls::Flags tls_flags = tls::RegisterFlags(registry);
+  const auto tls_mode = tls::RegisterModeFlag(registry);
+  const auto parameters = tuning::RegisterDirectoryFlag(registry);
   config::ParseCommandLineOrExit(registry, static_cast<int>(rest.size()), rest.data());
 
   Flags flags;
+  flags.parameters = std::make_shared<tuning::Parameters>(
+      registry, tuning::Rules{.program = "storage", .check_flags = CheckTunedFlags}, *parameters,
+      "member-" + std::to_string(*member));
+  flags.tls.mode = tls::ModeOf(tls_mode);
   replica::Options& options = flags.replica;
   options.id = MemberId(static_cast<uint64_t>(*member));
   const auto cluster_id = ClusterId::Parse(*cluster);

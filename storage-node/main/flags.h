@@ -3,6 +3,7 @@
 
 #include "common/base/ids.h"
 #include "common/tls/program.h"
+#include "common/tuning/parameters.h"
 #include "storage-node/replica/replica.h"
 
 namespace borealis::storage_main {
@@ -19,6 +20,7 @@ struct Flags {
   uint64_t scrub_bytes_per_second = 0;
   std::string log_level;
   tls::ProgramOptions tls;
+  std::shared_ptr<tuning::Parameters> parameters;  // shared by copies of the flags
 };
 
 // Prints a message and exits 2 for wrong flags or files; --help and --print-parameters=json exit 0.

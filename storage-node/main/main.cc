@@ -231,6 +231,10 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   }
   replica::Scrubber scrubber(ScrubOptions(flags, environment, *replica));
   administration.scrubber = &scrubber;
+  administration.describe_settings = [&flags](v1::NodeSettings* out) {
+    flags.parameters->Describe(flags.tls.cluster.get(), out);
+  };
+  flags.parameters->Serve(admin, sink, nullptr);
   service::RegisterAdmin(admin, loop, *replica, administration);
   StopFlag stop;
   Retirement retirement(loop, *replica, logger, stop);

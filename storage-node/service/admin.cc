@@ -121,6 +121,7 @@ void RegisterAdmin(rpc::AdminServer& server, env::Loop& loop, replica::Replica& 
         v1::StorageStatusResponse response;
         env::RunOnLoop(loop, [&] { response = Describe(replica, options); });
         if (options.scrubber != nullptr) DescribeScrub(*options.scrubber, response.mutable_scrub());
+        if (options.describe_settings) options.describe_settings(response.mutable_settings());
         return Result<v1::StorageStatusResponse>(std::move(response));
       },
       rpc::Access::kReads);

@@ -9,6 +9,10 @@
 #include "storage-node/replica/replica.h"
 #include "storage-node/replica/scrubber.h"
 
+namespace borealis::v1 {
+class NodeSettings;
+}
+
 namespace borealis::service {
 
 struct AdminOptions {
@@ -21,6 +25,8 @@ struct AdminOptions {
   std::function<void(env::Duration sync_delay, env::Duration duration)> slow_disk;
   // Borrowed, outlives the server. Null: Scrub answers kUnsupported.
   replica::Scrubber* scrubber = nullptr;
+  // Fills in that part of the status. May be null. Any thread.
+  std::function<void(v1::NodeSettings*)> describe_settings = nullptr;
 };
 
 // Registers the handlers; before server.Start(). Loop and replica outlive the server. Pause blocks

@@ -11,6 +11,7 @@
 //     add=ID=HOST:PORT[@ZONE]  a new member, started with --join, as learner
 //     promote=ID               a learner that has caught up becomes a voter
 //     remove=ID                a member leaves the group
+//   borealis-ctl configure HOST:PORT [NAME=VALUE]...   (replaces the parameters of one program)
 //   borealis-ctl certs ...                        (ctl_certs.h)
 //
 // With --tls-dir=DIR (or --tls-cert, --tls-key, --tls-ca) it calls by TLS, as the certificate's
@@ -44,6 +45,7 @@ int Usage() {
                "       borealis-ctl scrub HOST:PORT\n"
                "       borealis-ctl members HOST:PORT [add=ID=HOST:PORT[@ZONE]] [promote=ID] "
                "[remove=ID]...\n"
+               "       borealis-ctl configure HOST:PORT [NAME=VALUE]...\n"
                "       each of these with --tls-dir=DIR for TLS\n"
                "%s",
                ctl::kCertsUsage);
@@ -110,8 +112,24 @@ bool AddChange(const std::string& text, v1::ChangeMembersRequest* request) {
   return true;
 }
 
+int Configure(const std::string& target, const std::vector<std::string>& assignments) {
+  v1::ConfigureRequest request;
+  request.mutable_set()->set_revision("borealis-ctl");
+  for (const std::string& text : assignments) {
+    const size_t equals = text.find('=');
+    if (equals == std::string::npos) return Usage();
+    v1::Parameter* parameter = request.mutable_set()->add_parameters();
+    parameter->set_name(text.substr(0, equals));
+    parameter->set_value(text.substr(equals + 1));
+  }
+  return Call<v1::ConfigureRequest, v1::ConfigureResponse>(target, "NodeAdmin/Configure", request);
+}
+
 int Run(const std::vector<std::string>& args) {
   const std::string command = args.empty() ? "" : args[0];
+  if (command == "configure" && args.size() >= 2) {
+    return Configure(args[1], {args.begin() + 2, args.end()});
+  }
   if (command == "certs") {
     const int code = ctl::RunCerts({args.begin() + 1, args.end()});
     return code == -1 ? Usage() : code;

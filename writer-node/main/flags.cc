@@ -6,6 +6,7 @@
 
 #include "common/env/net.h"
 #include "common/tls/flags.h"
+#include "writer-node/session/server_defaults.h"
 
 namespace borealis::writer_main {
 namespace {
@@ -213,9 +214,21 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       Named("client-tls",
             "Whether SQL clients may come without TLS, where there is a certificate."),
       "allow", {"allow", "require"});
+  const auto tls_mode = tls::RegisterModeFlag(registry);
+  const auto read_only =
+      registry.Bool(Named("read-only", "Makes all sessions read-only, as on a standby."), false);
+  const auto read_only_listen = registry.String(
+      Named("read-only-listen", "Second address for clients, whose sessions are read-only."), "");
+  const auto parameters = tuning::RegisterDirectoryFlag(registry);
   config::ParseCommandLineOrExit(registry, static_cast<int>(rest.size()), rest.data());
 
   Flags flags;
+  flags.parameters = std::make_shared<tuning::Parameters>(
+      registry, tuning::Rules{.program = "writer", .check_settings = session::CheckServerDefaults},
+      *parameters, *name);
+  flags.tls.mode = tls::ModeOf(tls_mode);
+  flags.read_only = *read_only;
+  flags.read_only_listen = *read_only_listen;
   flags.storage.writer_name = *name;
   if (flags.storage.writer_name.empty()) Refuse("--name must not be empty");
   Result<ClusterId> id = ClusterId::Parse(*cluster);

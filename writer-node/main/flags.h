@@ -7,6 +7,7 @@
 #include "common/config/config.h"
 #include "common/env/file.h"
 #include "common/tls/program.h"
+#include "common/tuning/parameters.h"
 #include "writer-node/storage_client/storage_client.h"
 #include "writer-node/txn/txn.h"
 
@@ -15,6 +16,8 @@ namespace borealis::writer_main {
 struct Flags {
   storage_client::StorageClientOptions storage;
   std::string listen;
+  bool read_only = false;        // applies to `listen`
+  std::string read_only_listen;  // may be empty
   std::string admin_listen;
   std::string http_listen;
   std::string superuser;
@@ -32,6 +35,7 @@ struct Flags {
   std::string log_level;
   tls::ProgramOptions tls;
   bool client_tls_required = false;
+  std::shared_ptr<tuning::Parameters> parameters;  // shared by copies of the flags
 };
 
 // Prints a message and exits with 2 when a flag or file is wrong.

@@ -105,6 +105,9 @@ Status Run(const Flags& flags, obs::LogSink& sink) {
   RETURN_IF_ERROR(http.Start(flags.http_listen));
   rpc::AdminServer admin;
   RegisterAdmin(admin, loop, writer, flags.chaos_enabled);
+  flags.parameters->Serve(admin, sink, [&loop, &writer](tuning::SessionSettings settings) {
+    env::RunOnLoop(loop, [&] { writer.SetDefaults(std::move(settings)); });
+  });
   if (flags.tls.cluster != nullptr) {
     admin.UseTls(flags.tls.cluster, [log = logger.Component("admin")](const Status& why) {
       log.Warning("a call was refused", {{"why", why}});

@@ -13,7 +13,7 @@ constexpr milliseconds kBootTimeout{5000};
 constexpr env::Duration kBootPause = milliseconds(200);
 // Each time that the name is asked for is an entry of the log.
 constexpr env::Duration kNamePause = milliseconds(5000);
-constexpr env::Duration kPasswordPeriod = milliseconds(10000);
+constexpr env::Duration kPasswordPeriod = milliseconds(1000);
 constexpr env::Duration kProbePeriod = milliseconds(500);
 constexpr milliseconds kProbeTimeout{2000};
 constexpr milliseconds kFenceTimeout{1000};
@@ -71,12 +71,19 @@ Writer::Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network,
 
 Writer::~Writer() = default;
 
+Result<std::unique_ptr<env::Listener>> Writer::Listen(const std::string& address, bool read_only) {
+  return network_.Listen(address, [this, read_only](std::unique_ptr<env::Stream> stream) {
+    sessions_.Accept(std::move(stream), read_only);
+  });
+}
+
 Status Writer::Start() {
-  Result<std::unique_ptr<env::Listener>> listener = network_.Listen(
-      flags_.listen,
-      [this](std::unique_ptr<env::Stream> stream) { sessions_.Accept(std::move(stream)); });
-  if (!listener.ok()) return listener.status();
-  listener_ = *std::move(listener);
+  SetDefaults(flags_.parameters->session_settings());
+  ASSIGN_OR_RETURN(listener_, Listen(flags_.listen, flags_.read_only));
+  if (!flags_.read_only_listen.empty()) {
+    ASSIGN_OR_RETURN(read_only_listener_, Listen(flags_.read_only_listen, /*read_only=*/true));
+  }
+  fibers_.Spawn("load", [this] { load_.Run(); });
   fibers_.Spawn("boot", [this] { Boot(); });
   return Status::Ok();
 }
@@ -222,6 +229,8 @@ v1::WriterStatusResponse Writer::Describe() const {
   out.set_applied_version(storage_.local_version().value());
   out.set_software_version(kSoftwareVersion);
   out.set_leader_id(storage_.leader().value());
+  flags_.parameters->Describe(flags_.tls.cluster.get(), out.mutable_settings());
+  load_.Describe(out.mutable_load());
   return out;
 }
 
@@ -245,6 +254,7 @@ void Writer::RunShutdown() {
     if (!env::FiberSleep(milliseconds(5)).ok()) break;
   }
   if (listener_ != nullptr) listener_->Close();
+  if (read_only_listener_ != nullptr) read_only_listener_->Close();
   sessions_.Stop();
   if (serving_) {
     const Status status = storage_.FenceSelf(kFenceTimeout);

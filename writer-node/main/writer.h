@@ -17,6 +17,7 @@
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/sweeper.h"
 #include "writer-node/main/flags.h"
+#include "writer-node/main/load_meter.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/storage_client/storage_client.h"
 #include "writer-node/txn/txn.h"
@@ -42,12 +43,15 @@ class Writer {
   void Shutdown();
   // Idempotent; the shorter deadline wins. The number of sessions left.
   size_t Drain(env::Duration limit);
+  // Replaces the server-wide defaults of session settings, which have been checked.
+  void SetDefaults(tuning::SessionSettings settings) { sessions_.SetDefaults(std::move(settings)); }
 
   // kOk while clients are served and the last strong read succeeded.
   Status Ready() const;
   v1::WriterStatusResponse Describe() const;
 
  private:
+  Result<std::unique_ptr<env::Listener>> Listen(const std::string& address, bool read_only);
   void Boot();
   Status BootOnce();
   Status EnsureSuperuser();
@@ -68,7 +72,9 @@ class Writer {
   catalog::Sweeper sweeper_;
   catalog::AutoAnalyzer analyzer_{&catalog_};
   session::SessionManager sessions_;
+  LoadMeter load_{&sessions_};
   std::unique_ptr<env::Listener> listener_;
+  std::unique_ptr<env::Listener> read_only_listener_;
   env::FiberGroup fibers_;
   env::FiberHandle shutdown_;
 

@@ -17,6 +17,7 @@ class Session::CommitHooks final : public TransactionHooks {
   explicit CommitHooks(Session* session) : session_(session) {}
 
   sql::SqlStatus BeforeCommit() override {
+    if (session_->block_.txn()->has_writes()) commit_began_ = Now();
     if (!executor::HasDeferredChecks(session_->block_.txn())) return {};
     return executor::CheckDeferredConstraints(
         session_->MakeExecContext(session_->StatementCatalog(), nullptr, false));
@@ -24,6 +25,9 @@ class Session::CommitHooks final : public TransactionHooks {
 
   // A cursor WITH HOLD outlives its transaction only if that commits.
   void AfterTransaction(bool committed) override {
+    if (const auto began = std::exchange(commit_began_, std::nullopt)) {
+      session_->manager_->recent_commits().Record(static_cast<uint64_t>((Now() - *began).count()));
+    }
     std::erase_if(session_->portals_, [committed](const auto& entry) {
       return entry.second.hold && !entry.second.committed && !committed;
     });
@@ -31,7 +35,10 @@ class Session::CommitHooks final : public TransactionHooks {
   }
 
  private:
+  env::MonotonicTime Now() const { return session_->services_.loop->clock().Monotonic(); }
+
   Session* const session_;
+  std::optional<env::MonotonicTime> commit_began_;
 };
 
 Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, int32_t pid,
@@ -80,6 +87,7 @@ void Session::Serve() {
       if (!OnReadFailure(message.status())) return;
       continue;
     }
+    if (block_.state() == IdleState()) settings_.UseDefaults(manager_->defaults());
     if (!HandleMessage(*message)) return;
   }
 }

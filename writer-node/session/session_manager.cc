@@ -84,25 +84,27 @@ int32_t SessionManager::NewPid() {
   return next_pid_;
 }
 
-void SessionManager::Accept(std::unique_ptr<env::Stream> stream) {
+void SessionManager::Accept(std::unique_ptr<env::Stream> stream, bool read_only) {
   if (stopping_ || sessions_.size() >= options_.connections_max + kUnauthenticatedMax) {
     stream->Close();
     return;
   }
   metrics_.connections.Add();
   // A fiber's task must be copied into it whole: the stream moves along.
-  fibers_.Spawn("session", [this, s = std::move(stream)]() mutable { RunSession(std::move(s)); },
+  fibers_.Spawn("session", [this, read_only, s = std::move(stream)]() mutable { RunSession(std::move(s), read_only); },
                 {.stack_bytes = kStackBytes});
 }
 
-void SessionManager::RunSession(std::unique_ptr<env::Stream> stream) {
+void SessionManager::RunSession(std::unique_ptr<env::Stream> stream, bool read_only) {
   const int32_t pid = NewPid();
   const auto secret = static_cast<int32_t>(services_.random->U64());
   Session session(this, std::move(stream), pid, secret);
   sessions_[pid] = &session;
+  if (read_only) read_only_.insert(pid);
   if (stopping_) session.Terminate();
   session.Run();
   sessions_.erase(pid);
+  read_only_.erase(pid);
 }
 
 bool SessionManager::TakeSlot(bool superuser) {

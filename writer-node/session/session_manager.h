@@ -5,7 +5,9 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/env/fiber.h"
@@ -17,6 +19,7 @@
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/virtual_tables.h"
 #include "writer-node/session/plan_cache.h"
+#include "writer-node/session/server_defaults.h"
 #include "writer-node/txn/txn.h"
 
 namespace borealis::session {
@@ -64,8 +67,16 @@ class SessionManager {
   SessionManager(const SessionManager&) = delete;
   SessionManager& operator=(const SessionManager&) = delete;
 
-  // A client has connected.
-  void Accept(std::unique_ptr<env::Stream> stream);
+  // A client has connected. A `read_only` session behaves as on a PostgreSQL standby.
+  void Accept(std::unique_ptr<env::Stream> stream, bool read_only = false);
+  // Open sessions take the new defaults before their next transaction.
+  void SetDefaults(ServerDefaults defaults) {
+    defaults_ = std::make_shared<const ServerDefaults>(std::move(defaults));
+  }
+  // Returns the latencies of the commits since the last call, in microseconds.
+  std::unique_ptr<obs::Histogram> TakeRecentCommits() {
+    return std::exchange(recent_commits_, std::make_unique<obs::Histogram>());
+  }
   // Learns the secret that the salts of roles which do not exist are made of; the first writer that
   // finds none in the catalog writes it. Before SetServing; again after an error.
   Status LoadMockSecret(std::chrono::milliseconds timeout);
@@ -100,10 +111,13 @@ class SessionManager {
   SessionMetrics& metrics() { return metrics_; }
   env::WallTime started() const { return started_; }
   PlanCache& plans() { return plans_; }
+  const std::shared_ptr<const ServerDefaults>& defaults() const { return defaults_; }
+  bool IsReadOnly(int32_t pid) const { return read_only_.contains(pid); }
+  obs::Histogram& recent_commits() { return *recent_commits_; }
   const Bytes& mock_secret() const { return mock_secret_; }
 
  private:
-  void RunSession(std::unique_ptr<env::Stream> stream);
+  void RunSession(std::unique_ptr<env::Stream> stream, bool read_only);
   int32_t NewPid();
 
   const Services services_;
@@ -122,6 +136,9 @@ class SessionManager {
   int32_t next_pid_ = 1;
   size_t logged_in_ = 0;
   std::map<int32_t, Session*> sessions_;  // by pid
+  std::set<int32_t> read_only_;           // pids
+  std::shared_ptr<const ServerDefaults> defaults_;
+  std::unique_ptr<obs::Histogram> recent_commits_ = std::make_unique<obs::Histogram>();
   env::FiberGroup fibers_;
 };
 

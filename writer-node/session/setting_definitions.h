@@ -27,6 +27,7 @@ enum class SettingId : uint8_t {
   kExtraFloatDigits,
   kIdleInTransactionSessionTimeout,
   kIdleSessionTimeout,
+  kInHotStandby,
   kIntervalStyle,
   kIsSuperuser,
   kLockTimeout,

@@ -68,6 +68,7 @@ Settings::Settings() : values_(SettingDefinitions().size()) {
     value.definition = &SettingDefinitions()[i];
     value.reset.text = value.definition->default_text;
     value.reset.number = NumberOf(*value.definition, value.reset.text);
+    value.reset.is_default = true;
     value.session = value.reset;
     Store(i, value.reset);
   }
@@ -181,7 +182,8 @@ SqlResult<size_t> Settings::IndexToChange(std::string_view name) {
     return SqlStatus("53000", "too many custom configuration parameters in one session");
   }
   custom_[FoldSettingText(name)] = values_.size();
-  values_.emplace_back();
+  Value& added = values_.emplace_back();
+  added.current.is_default = added.session.is_default = added.reset.is_default = true;
   return values_.size() - 1;
 }
 
@@ -234,7 +236,8 @@ void Settings::ResetAll() {
     const Value& value = values_[i];
     const SettingDefinition* d = value.definition;
     if (d != nullptr && (d->context == SettingContext::kInternal || IsRoleSetting(d->id))) continue;
-    if (value.current.text != value.reset.text || value.session.text != value.reset.text) {
+    if (value.current.text != value.reset.text || value.session.text != value.reset.text ||
+        value.session.is_default != value.reset.is_default) {
       Change(i, value.reset, false);
     }
   }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@
 #include "common/sql/error.h"
 #include "common/sql/text/encoding.h"
 #include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/session/server_defaults.h"
 #include "writer-node/session/setting_definitions.h"
 
 namespace borealis::session {
@@ -54,6 +56,9 @@ class Settings {
   // Is not undone with the transaction.
   void SetInternal(SettingId id, std::string text, uint32_t role = 0);
   void SetChecked(SettingId id, std::string text, uint32_t role, bool local);
+  // Takes over changed server-wide defaults, which give way to every other source of a value. Called
+  // between transactions; costs a comparison when they are the same as last time.
+  void UseDefaults(const std::shared_ptr<const ServerDefaults>& defaults);
 
   // ---- transactions
   using Mark = size_t;
@@ -69,6 +74,7 @@ class Settings {
   struct State {
     std::string text = {};
     int64_t number = 0;
+    bool is_default = false;  // built in or server-wide: nobody has set it for this session
   };
   struct Value {
     const SettingDefinition* definition = nullptr;  // null for a custom setting
@@ -95,6 +101,7 @@ class Settings {
   std::vector<Value> values_;
   std::map<std::string, size_t> custom_;
   std::vector<Undo> undo_;
+  std::shared_ptr<const ServerDefaults> defaults_;  // shared by all sessions; null: none
   bool may_have_changes_ = true;  // for TakeChanges
   // Derived from the current values.
   std::vector<std::string> search_path_;

@@ -112,6 +112,11 @@ sql::SqlStatus Session::ApplyFirstSettings(const catalog::CatalogSnapshot& snaps
                                            const catalog::RoleDescriptor& role,
                                            const pgwire::StartupPacket& packet) {
   const SessionOptions& options = manager_->options();
+  settings_.UseDefaults(manager_->defaults());
+  if (manager_->IsReadOnly(pid_)) {
+    settings_.SetInternal(SettingId::kInHotStandby, "on");
+    settings_.SetInternal(SettingId::kTransactionReadOnly, "on");
+  }
   settings_.SetInternal(SettingId::kServerVersion, ServerVersion());
   settings_.SetInternal(SettingId::kWriter, options.writer_name);
   settings_.SetInternal(SettingId::kSsl, options.tls != nullptr ? "on" : "off");

@@ -46,7 +46,8 @@ env::WallTime TransactionBlock::started() const {
 SqlStatus TransactionBlock::Start(State state) {
   const std::string isolation = settings_->Text(SettingId::kDefaultTransactionIsolation);
   SQL_ASSIGN_OR_RETURN(isolation_, IsolationFromText(isolation));
-  read_only_ = settings_->Bool(SettingId::kDefaultTransactionReadOnly);
+  read_only_ = settings_->Bool(SettingId::kDefaultTransactionReadOnly) ||
+               settings_->Bool(SettingId::kInHotStandby);
   settings_->SetInternal(SettingId::kTransactionIsolation, isolation);
   settings_->SetInternal(SettingId::kTransactionReadOnly, read_only_ ? "on" : "off");
   settings_->SetInternal(SettingId::kTransactionDeferrable,
@@ -150,6 +151,10 @@ SqlStatus TransactionBlock::SetModes(const parser::TransactionModes& modes) {
     settings_->SetInternal(SettingId::kTransactionIsolation, text);
   }
   if (modes.read_only && *modes.read_only != read_only_) {
+    if (settings_->Bool(SettingId::kInHotStandby)) {
+      return SqlStatus("0A000", "cannot set transaction read-write mode during recovery")
+          .WithHint("This is a read-only endpoint. Connect to the cluster endpoint to write.");
+    }
     if (read_only_ && !points_.empty()) {
       return {"25001", "cannot set transaction read-write mode inside a read-only transaction"};
     }
