@@ -93,8 +93,8 @@ Result<std::string> Connection::ScramVerifier(const std::string& password) const
 
 Result<std::unique_ptr<Connection>> Connection::Open(const Target& target, const Credentials& who,
                                                      env::Duration timeout) {
-  const char* keys[] = {"host",        "port",    "user",        "password",         "dbname",
-                        "sslmode",     "options", "sslrootcert", "application_name", "channel_binding",
+  const char* keys[] = {"host",    "port",    "user",        "password",         "dbname",
+                        "sslmode", "options", "sslrootcert", "application_name", "channel_binding",
                         nullptr};
   const char* values[] = {target.host.c_str(),
                           target.port.c_str(),

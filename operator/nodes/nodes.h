@@ -147,8 +147,8 @@ constexpr env::Duration kSuspectAfter{1'500'000};                           // l
 static_assert(kBeatEvery + kBeatTimeout + 2 * kTickEvery < kSuspectAfter);  // one lost answer
 
 // gRPC, a call to each target every kBeatEvery. `on_change` (one of gRPC's threads or its own) is
-// called with the group when a node's readiness, leadership or liveness turns. `credentials` are used
-// for nodes without Target::tls; null means no TLS for them.
+// called with the group when a node's readiness, leadership or liveness turns. `credentials` are
+// used for nodes without Target::tls; null means no TLS for them.
 std::unique_ptr<Nodes> MakeNodes(std::function<void(const std::string& group)> on_change,
                                  std::shared_ptr<const tls::Credentials> credentials = nullptr);
 

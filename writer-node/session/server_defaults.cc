@@ -8,7 +8,8 @@ Status CheckServerDefaults(const ServerDefaults& defaults) {
   Settings scratch;
   scratch.SetInternal(SettingId::kIsSuperuser, "on");
   for (const auto& [name, value] : defaults) {
-    if (FindSettingDefinition(name) != nullptr && FoldSettingText(name).starts_with("transaction_")) {
+    if (FindSettingDefinition(name) != nullptr &&
+        FoldSettingText(name).starts_with("transaction_")) {
       return InvalidArgument("parameter \"" + name + "\" belongs to one transaction; set default_" +
                              name);
     }

@@ -91,8 +91,10 @@ void SessionManager::Accept(std::unique_ptr<env::Stream> stream, bool read_only)
   }
   metrics_.connections.Add();
   // A fiber's task must be copied into it whole: the stream moves along.
-  fibers_.Spawn("session", [this, read_only, s = std::move(stream)]() mutable { RunSession(std::move(s), read_only); },
-                {.stack_bytes = kStackBytes});
+  fibers_.Spawn(
+      "session",
+      [this, read_only, s = std::move(stream)]() mutable { RunSession(std::move(s), read_only); },
+      {.stack_bytes = kStackBytes});
 }
 
 void SessionManager::RunSession(std::unique_ptr<env::Stream> stream, bool read_only) {

@@ -56,8 +56,8 @@ class Settings {
   // Is not undone with the transaction.
   void SetInternal(SettingId id, std::string text, uint32_t role = 0);
   void SetChecked(SettingId id, std::string text, uint32_t role, bool local);
-  // Takes over changed server-wide defaults, which give way to every other source of a value. Called
-  // between transactions; costs a comparison when they are the same as last time.
+  // Takes over changed server-wide defaults, which give way to every other source of a value.
+  // Called between transactions; costs a comparison when they are the same as last time.
   void UseDefaults(const std::shared_ptr<const ServerDefaults>& defaults);
 
   // ---- transactions
@@ -102,7 +102,7 @@ class Settings {
   std::map<std::string, size_t> custom_;
   std::vector<Undo> undo_;
   std::shared_ptr<const ServerDefaults> defaults_;  // shared by all sessions; null: none
-  bool may_have_changes_ = true;  // for TakeChanges
+  bool may_have_changes_ = true;                    // for TakeChanges
   // Derived from the current values.
   std::vector<std::string> search_path_;
   sql::DateTimeSettings date_time_;
