@@ -4,13 +4,13 @@
 
 #include <cstddef>
 
+#include "common/env/give_way.h"
+
 namespace borealis::executor {
 
-// For loops that keep nothing which another session could change: once the fiber has had the loop
-// for some 0.1 ms, the others go first. Asks the clock.
-void GiveWay();
+using env::GiveWay;
 
-// The same for loops over rows that are written; `row` counts from 0.
+// For loops over rows that are written; `row` counts from 0.
 inline void GiveWay(size_t row) {
   if (row % 4 == 3) GiveWay();
 }

@@ -1,0 +1,1 @@
+borealis_module(spill DEPS env base)

@@ -1,0 +1,102 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "writer-node/spill/record_stack.h"
+#include "writer-node/spill/spill_map.h"
+
+namespace borealis::spill {
+namespace {
+
+using Entries = std::vector<std::pair<Bytes, Bytes>>;
+
+Entries Walk(const SpillMap& map, ByteView start, ByteView end, bool reverse) {
+  Entries entries;
+  SpillMap::Cursor cursor(map, start, end, reverse);
+  while (*cursor.Next()) entries.emplace_back(cursor.key(), cursor.value());
+  if (reverse) std::reverse(entries.begin(), entries.end());
+  return entries;
+}
+
+TEST(SpillMapTest, AgreesWithAMapInMemory) {
+  Workspace workspace({.directory = ::testing::TempDir()});
+  SpillMap map({&workspace}, 4096);
+  std::map<Bytes, Bytes> model;
+  std::mt19937 random(1);
+  const auto any_key = [&] { return std::to_string(random() % 1500); };
+  for (int step = 1; step <= 8000; ++step) {
+    const Bytes key = any_key();
+    if (random() % 3 == 0) {
+      map.Erase(key);
+      model.erase(key);
+    } else {
+      model[key] = Bytes(random() % 500 == 0 ? 40000 : random() % 300, static_cast<char>(step));
+      map.Put(key, model[key]);
+    }
+    ASSERT_TRUE(map.Spill().ok());
+    const Bytes probe = any_key();
+    const auto expected = model.find(probe);
+    ASSERT_EQ(*map.Find(probe),
+              expected == model.end() ? std::nullopt : std::optional<ByteView>(expected->second));
+    if (step % 250 != 0) continue;
+    const Bytes end = step % 500 == 0 ? Bytes() : std::max(probe, any_key());
+    const Entries range(model.lower_bound(probe),
+                        end.empty() ? model.end() : model.lower_bound(end));
+    ASSERT_EQ(Walk(map, probe, end, false), range);
+    ASSERT_EQ(Walk(map, probe, end, true), range);
+  }
+  EXPECT_GT(map.runs(), 0u);
+  EXPECT_LT(map.runs(), 48u);
+  map.Clear();
+  EXPECT_EQ(workspace.file_bytes(), 0u);
+}
+
+TEST(SpillMapTest, KeepsItsContentWhenTheQuotaIsExceeded) {
+  Workspace workspace({.directory = ::testing::TempDir()});
+  const auto quota = std::make_shared<DiskQuota>(DiskQuota{.limit = 1024});
+  SpillMap map({&workspace, quota}, 1000);
+  map.Put("key", Bytes(2000, 'v'));
+  EXPECT_TRUE(IsOverQuota(map.Spill()));
+  EXPECT_EQ(*map.Find("key"), Bytes(2000, 'v'));
+  EXPECT_EQ(quota->used, 0u);
+}
+
+TEST(SpillMapTest, SpillsEarlyWhenMemoryIsTight) {
+  size_t used = 0;
+  Workspace workspace({::testing::TempDir(), 1000, [&] { return used; }});
+  SpillMap map({&workspace}, 100u << 20);
+  map.Put("key", Bytes(1u << 20, 'v'));
+  ASSERT_TRUE(map.Spill().ok());
+  EXPECT_EQ(map.runs(), 0u);
+  used = 501;
+  ASSERT_TRUE(map.Spill().ok());
+  EXPECT_EQ(map.runs(), 1u);
+}
+
+TEST(RecordStackTest, ReturnsRecordsInReverseOrder) {
+  Workspace workspace({.directory = ::testing::TempDir()});
+  RecordStack stack({&workspace});
+  std::vector<Bytes> model;
+  std::mt19937 random(2);
+  for (int step = 0; step < 6000 || !model.empty(); ++step) {
+    if (step < 6000 && (model.empty() || random() % 4 != 0)) {
+      model.emplace_back(random() % 1000, static_cast<char>(step));
+      stack.Push(model.back());
+      ASSERT_TRUE(stack.Spill().ok());
+      continue;
+    }
+    Bytes record;
+    ASSERT_TRUE(stack.Pop(&record).ok());
+    ASSERT_EQ(record, model.back());
+    model.pop_back();
+  }
+  EXPECT_GT(workspace.written_bytes(), 1u << 20);
+}
+
+}  // namespace
+}  // namespace borealis::spill

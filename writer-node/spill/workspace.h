@@ -1,0 +1,66 @@
+// A writer's memory budget, and the directory for what exceeds it (docs/design/memory.md).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "common/base/status.h"
+
+namespace borealis::env {
+class File;
+class WorkerPool;
+}  // namespace borealis::env
+
+namespace borealis::spill {
+
+// One for each writer; it outlives all that spills. Loop thread only.
+class Workspace {
+ public:
+  struct Options {
+    std::string directory = {};  // empty: nothing spills
+    size_t memory_limit = SIZE_MAX;
+    // Returns the bytes that the process uses. It must be cheap. Unset: always 0.
+    std::function<size_t()> memory_used = {};
+    // Threads that write and close files. With none the caller does it.
+    size_t io_threads = 0;
+  };
+
+  explicit Workspace(Options options);
+  ~Workspace();
+  Workspace(const Workspace&) = delete;
+  Workspace& operator=(const Workspace&) = delete;
+
+  // Returns a workspace without a directory or a limit.
+  static Workspace* InMemory();
+
+  bool can_spill() const { return !options_.directory.empty(); }
+  size_t memory_limit() const { return options_.memory_limit; }
+  size_t memory_used() const { return options_.memory_used ? options_.memory_used() : 0; }
+
+  // Returns whether a structure of `held` bytes must move to disk: it exceeds its own allowance, or
+  // it is not tiny and the process has used half of its limit.
+  bool ShouldSpill(size_t held, size_t allowance) const {
+    return can_spill() && (held > allowance || (held > kNeverSpilledBytes && IsTight()));
+  }
+  bool IsTight() const { return memory_used() > options_.memory_limit / 2; }
+
+  uint64_t file_bytes() const { return file_bytes_; }        // in the files that exist
+  uint64_t written_bytes() const { return written_bytes_; }  // since the start
+
+ private:
+  friend class TempFile;
+  static constexpr size_t kNeverSpilledBytes = 512u << 10;
+
+  Result<std::unique_ptr<env::File>> CreateFile();
+
+  const Options options_;
+  std::unique_ptr<env::WorkerPool> io_;
+  uint64_t files_created_ = 0;
+  uint64_t file_bytes_ = 0;
+  uint64_t written_bytes_ = 0;
+};
+
+}  // namespace borealis::spill
