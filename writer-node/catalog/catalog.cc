@@ -1,6 +1,7 @@
 #include "writer-node/catalog/catalog.h"
 
 #include <algorithm>
+#include <deque>
 
 #include "writer-node/catalog/encoding.h"
 
@@ -200,11 +201,13 @@ Result<SnapshotPtr> Catalog::ForTxn(txn::Txn* txn) {
   // Most often only other system rows were written, as by nextval, or a few of these came to those
   // that are known.
   std::vector<CatalogSnapshot::Change> all, changed;
+  std::deque<std::pair<Bytes, std::optional<Bytes>>> writes;  // both lists refer to it
   size_t known = 0;
   for (TableId table : kSnapshotTables) {
     const Bytes prefix = SystemPrefix(table);
     txn->VisitWrites(prefix, wire::PrefixEnd(prefix),
-                     [&](ByteView key, std::optional<ByteView> value) {
+                     [&](ByteView own_key, std::optional<ByteView> own_value) {
+                       const auto& [key, value] = writes.emplace_back(own_key, own_value);
                        all.emplace_back(key, value);
                        const auto row = overlay.rows.find(key);
                        known += row != overlay.rows.end() ? 1 : 0;

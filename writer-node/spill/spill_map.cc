@@ -196,10 +196,9 @@ bool SpillMap::Cursor::Later(const Source* a, const Source* b) const {
 
 // Puts the source into the heap with its next record, if that is within the range.
 Status SpillMap::Cursor::Advance(Source* source) {
-  ASSIGN_OR_RETURN(const bool more,
-                   source->run != nullptr
-                       ? source->StepInRun(reverse_)
-                       : Result<bool>(source->StepInTree(map_.memtable_, reverse_)));
+  ASSIGN_OR_RETURN(const bool more, source->run != nullptr ? source->StepInRun(reverse_)
+                                                           : Result<bool>(source->StepInTree(
+                                                                 map_.memtable_, reverse_)));
   const ByteView key = source->record.key;
   if (!more || (reverse_ ? key < start_ : !end_.empty() && key >= end_)) return Status::Ok();
   heap_.push_back(source);

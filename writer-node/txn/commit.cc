@@ -2,21 +2,16 @@
 #include <algorithm>
 
 #include "writer-node/txn/txn.h"
+#include "writer-node/txn/write_buffer.h"
 
 namespace borealis::txn {
 
 bool Txn::needs_certification() const {
-  return std::any_of(accesses_.begin(), accesses_.end(), [](const auto& entry) {
-    const KeyAccess& access = entry.second;
-    if (access.op != wire::Op::kNone) return true;
-    return std::any_of(access.base.begin(), access.base.begin() + 4,
-                       [](uint64_t base) { return base != KeyAccess::kNoBase; });
-  });
+  return buffer_->needs_certification();
 }
 
 bool Txn::has_writes() const {
-  return std::any_of(accesses_.begin(), accesses_.end(),
-                     [](const auto& entry) { return entry.second.op != wire::Op::kNone; });
+  return buffer_->has_writes();
 }
 
 // One key may need several accesses (read committed: different kinds under different snapshots). An
@@ -49,7 +44,9 @@ void Txn::AddAccesses(ByteView key, const KeyAccess& access, wire::RequestBuilde
 }
 
 void Txn::BuildRequest(wire::RequestBuilder* builder) const {
-  for (const auto& [key, access] : accesses_) AddAccesses(key, access, builder, builder);
+  for (WriteBuffer::Cursor own(*buffer_); own.Next();) {
+    AddAccesses(own.key(), own.access(), builder, builder);
+  }
   AddReadSet(builder);
 }
 
@@ -59,11 +56,9 @@ void Txn::AddReadSet(wire::RequestBuilder* builder) const {
       builder->AddReadRange(start, range.end, Version(range.base));
       continue;
     }
-    auto own = accesses_.find(start);
+    const KeyAccess own = buffer_->Find(start);
     const bool covered =
-        own != accesses_.end() &&
-        (CoversRead(own->second, range.base) ||
-         own->second.base[static_cast<size_t>(AccessKind::kRead) - 1] <= range.base);
+        CoversRead(own, range.base) || own.base_of(AccessKind::kRead) <= range.base;
     if (!covered)
       builder->AddPoint(AccessKind::kRead, wire::Op::kNone, start, {}, Version(range.base));
   }
@@ -114,16 +109,17 @@ Result<CommitResult> Txn::Judge(const wire::Verdict& verdict, const wire::Reques
 Result<CommitResult> Txn::CommitWhole() {
   wire::RequestBuilder builder;
   BuildRequest(&builder);
+  RETURN_IF_ERROR(buffer_->status());
   ASSIGN_OR_RETURN(const wire::Verdict verdict,
                    manager_->storage_->Commit(id(), builder, options_.quorum_wait));
   return Judge(verdict, builder);
 }
 
 void Txn::CountWrites() const {
-  ByteView index;
+  Bytes index;
   uint64_t* count = nullptr;
-  for (const auto& [key, access] : accesses_) {
-    if (access.op == wire::Op::kNone) continue;
+  for (WriteBuffer::Cursor own(*buffer_); own.NextWrite();) {
+    const ByteView key = own.key();
     if (count == nullptr || !key.starts_with(index)) {
       const auto prefix = wire::ParseKeyPrefix(key);
       if (!prefix || prefix->keyspace != wire::Keyspace::kUser) continue;
@@ -139,12 +135,12 @@ Result<CommitResult> Txn::Commit() {
   // What a statement left must not speak for the commit: an unknown outcome that is reported as a
   // lost certification would be run again, and might happen twice.
   failure_ = FailureKind::kNone;
-  if (!needs_certification()) {
+  if (!needs_certification() && buffer_->status().ok()) {
     Rollback();
     return CommitResult{};
   }
   ForgetUndo();
-  ResolvePending(manager_->storage_->local_version());
+  buffer_->ResolvePending(manager_->storage_->local_version());
   EndStatementReads();
   CertifyReadsOfAlteredTables();
   if (const Status size = CheckSize(); !size.ok()) {
@@ -152,7 +148,7 @@ Result<CommitResult> Txn::Commit() {
     return size;
   }
   const Result<CommitResult> result =
-      bytes_ > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
+      buffer_->bytes() > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
   if (result.ok()) CountWrites();
   End(result.ok() ? result->version : Version());
   // Who won is for the DETAIL only and may have to be read: nobody waits for our locks meanwhile.

@@ -2,14 +2,12 @@
 #pragma once
 
 #include <functional>
-#include <iterator>
-#include <memory>
 
 #include "common/env/fiber.h"
 
 namespace borealis::txn {
 
-// Elements that are dropped, or locks released, in one turn: some 0.2 ms.
+// Locks that are released in one turn: some 0.2 ms.
 inline constexpr size_t kSlice = 256;
 
 inline env::Loop* LoopOfFiber() {
@@ -27,19 +25,6 @@ inline void InSlices(env::Loop* loop, std::function<bool()> step) {
   }
   while (step()) {
   }
-}
-
-// Destroys what is in a container.
-template <typename Container>
-void DropInSlices(env::Loop* loop, Container* container) {
-  if (container->size() <= kSlice) return container->clear();
-  auto dropped = std::make_shared<Container>(std::move(*container));
-  container->clear();
-  InSlices(loop, [dropped] {
-    const auto count = static_cast<std::ptrdiff_t>(std::min(kSlice, dropped->size()));
-    dropped->erase(dropped->begin(), std::next(dropped->begin(), count));
-    return !dropped->empty();
-  });
 }
 
 }  // namespace borealis::txn

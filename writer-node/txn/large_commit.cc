@@ -4,6 +4,7 @@
 // the catalog's rows, which every writer follows in the applied stream.
 #include "common/env/fiber.h"
 #include "writer-node/txn/txn.h"
+#include "writer-node/txn/write_buffer.h"
 
 namespace borealis::txn {
 namespace {
@@ -32,8 +33,8 @@ Status Txn::CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) c
     chunk = wire::RequestBuilder();
     return more;
   };
-  for (const auto& [key, access] : accesses_) {
-    AddAccesses(key, access, IsSystem(key) ? rest : &chunk, rest);
+  for (WriteBuffer::Cursor own(*buffer_); own.Next();) {
+    AddAccesses(own.key(), own.access(), IsSystem(own.key()) ? rest : &chunk, rest);
     const size_t weight = chunk.encoded_bytes() + kAccessWeight * chunk.access_count();
     if (weight < kChunkWeightMax && chunk.encoded_bytes() < options_.chunk_bytes) continue;
     ASSIGN_OR_RETURN(const bool more, flush());
@@ -43,7 +44,7 @@ Status Txn::CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) c
   AddReadSet(rest);
   // Without a chunk (the catalog's rows alone) it is a whole request.
   if (before > 0) rest->SetPart({wire::Part::kFinal, 0, before});
-  return Status::Ok();
+  return buffer_->status();
 }
 
 Result<CommitResult> Txn::CommitInChunks() {

@@ -71,6 +71,8 @@ class LockTable {
   // *released is set with a grant of what was not owned.
   Outcome Acquire(Owner* owner, ByteView key, Mode mode, WaitPolicy policy,
                   std::chrono::milliseconds timeout, Released* released);
+  // Enters a lock that the owner has held outside the table. The owner may be waiting elsewhere.
+  void GrantImplicit(Owner* owner, ByteView key, Mode mode) { Grant(FindOrMake(key), owner, mode); }
   // Drops one mode of one key (ROLLBACK TO). No effect when not held.
   void Release(Owner* owner, ByteView key, Mode mode);
   // Ends the owner: everything is dropped. `committed` none for a rollback.

@@ -4,6 +4,7 @@
 
 #include "common/env/fiber.h"
 #include "writer-node/txn/in_slices.h"
+#include "writer-node/txn/write_buffer.h"
 
 namespace borealis::txn {
 namespace {
@@ -15,21 +16,31 @@ constexpr size_t kKeysAtOnce = 4096;          // of one request
 // more than wire::kRequestBytesMax.
 constexpr size_t kRowBytesMax = 64u << 20;
 static_assert(2 * kRowBytesMax <= wire::kRequestBytesMax);
-constexpr size_t kAccessOverheadBytes = wire::kAccessRecordBytes;
 
 // What is looked for may be longer than any key that can be there.
 bool IsNoKey(ByteView key) {
   return key.size() > wire::kKeyBytesMax;
 }
 
+std::optional<Bytes> ValueOf(const KeyAccess& write) {
+  return write.op == wire::Op::kPut ? std::optional<Bytes>(write.value) : std::nullopt;
+}
+
 }  // namespace
 
-Txn::Txn(TxnManager* manager, const TxnOptions& options) : manager_(manager), options_(options) {
+Txn::Txn(TxnManager* manager, const TxnOptions& options)
+    : manager_(manager),
+      options_(options),
+      buffer_(std::make_unique<WriteBuffer>(manager->workspace(), options.buffer_bytes)) {
   manager_->active_.emplace(this, TxnManager::Active());
 }
 
 Txn::~Txn() {
   if (active_) Rollback();
+}
+
+spill::Workspace* Txn::workspace() const {
+  return manager_->workspace();
 }
 
 Status Txn::Fail(FailureKind kind, Code code, std::string message) {
@@ -63,10 +74,12 @@ void Txn::BeginStatement(const StatementOptions& options) {
   skipped_changed_ = false;
   start_local_ = options.start_local;
   asked_ = nullptr;
-  statement_start_ = undo_.size();
+  statement_start_ = buffer_->position();
   EndStatementReads();
   manager_->locks_.ResetCancel(owner_.get());
-  if (options_.isolation == Isolation::kReadCommitted) has_snapshot_ = snapshot_strong_ = false;
+  if (options_.isolation == Isolation::kReadCommitted && keep_snapshot_ == 0) {
+    has_snapshot_ = snapshot_strong_ = false;
+  }
   if (options.ask_ahead && !has_snapshot_) {
     asked_ = manager_->storage_->StartReadIndex(options_.quorum_wait);
   }
@@ -101,12 +114,13 @@ Status Txn::TakeSnapshot() {
   snapshot_too_old_ = false;
   snapshot_statement_ = statement_;
   manager_->active_[this] = {snapshot_, std::nullopt};
-  ResolvePending(snapshot_);
+  buffer_->ResolvePending(snapshot_);
   return Status::Ok();
 }
 
 Result<Version> Txn::EnsureSnapshot() {
   BOREALIS_CHECK(active_);
+  RETURN_IF_ERROR(buffer_->status());
   if (!has_snapshot_) RETURN_IF_ERROR(TakeSnapshot());
   if (snapshot_too_old_) return Status(Code::kBelowHorizon, "snapshot too old");
   return snapshot_;
@@ -150,11 +164,9 @@ Result<Txn::StrongCheck> Txn::EnsureStrong() {
 
 Result<std::optional<Bytes>> Txn::Get(ByteView key) {
   RETURN_IF_ERROR(EnsureSnapshot().status());
-  auto own = accesses_.find(key);
-  if (own != accesses_.end() && own->second.op != wire::Op::kNone) {
-    if (own->second.op == wire::Op::kDelete) return std::optional<Bytes>();
-    return std::optional<Bytes>(own->second.value);
-  }
+  const KeyAccess own = buffer_->Find(key);
+  RETURN_IF_ERROR(buffer_->status());
+  if (own.written()) return ValueOf(own);
   NoteRead(key);
   RETURN_IF_ERROR(RecordRead(key));
   return manager_->reader_->Get(snapshot_, key);
@@ -189,16 +201,21 @@ Result<std::vector<std::optional<Bytes>>> Txn::GetSome(std::span<const Bytes> ke
                                                        ReadRecord record) {
   RETURN_IF_ERROR(EnsureSnapshot().status());
   keys = keys.first(std::min(keys.size(), kKeysAtOnce));
-  std::vector<const KeyAccess*> own(keys.size());  // what this transaction wrote, or null
+  std::vector<std::optional<Bytes>> out;
+  out.reserve(keys.size());
+  std::vector<size_t> positions;  // in `out`, of the keys that this transaction has not written
   std::vector<Bytes> missing;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    const auto access = accesses_.find(keys[i]);
-    if (access != accesses_.end() && access->second.op != wire::Op::kNone) {
-      own[i] = &access->second;
-    } else {
-      missing.push_back(keys[i]);
+  for (size_t own_bytes = 0; out.size() < keys.size() && own_bytes < kMergedBytesMax;) {
+    const Bytes& key = keys[out.size()];
+    const KeyAccess own = buffer_->Find(key);
+    if (!own.written()) {
+      positions.push_back(out.size());
+      missing.push_back(key);
     }
+    own_bytes += own.value.size();
+    out.push_back(ValueOf(own));
   }
+  RETURN_IF_ERROR(buffer_->status());
   std::vector<std::optional<Bytes>> stored;
   if (!missing.empty()) {
     ASSIGN_OR_RETURN(stored, manager_->reader_->MultiGet(snapshot_, missing));
@@ -206,19 +223,12 @@ Result<std::vector<std::optional<Bytes>>> Txn::GetSome(std::span<const Bytes> ke
       return Internal("reader answered a wrong number of values");
     }
   }
-  std::vector<std::optional<Bytes>> out;
-  out.reserve(keys.size());
-  auto next = stored.begin();
-  for (size_t i = 0; i < keys.size(); ++i) {
-    if (own[i] != nullptr) {
-      out.push_back(own[i]->op == wire::Op::kPut ? std::optional(own[i]->value) : std::nullopt);
-      continue;
-    }
-    if (next == stored.end()) break;
-    NoteRead(keys[i]);
-    if (record == ReadRecord::kFetched) RETURN_IF_ERROR(RecordRead(keys[i]));
-    out.push_back(std::move(*next++));
+  for (size_t i = 0; i < stored.size(); ++i) {
+    NoteRead(missing[i]);
+    if (record == ReadRecord::kFetched) RETURN_IF_ERROR(RecordRead(missing[i]));
+    out[positions[i]] = std::move(stored[i]);
   }
+  if (stored.size() < missing.size()) out.resize(positions[stored.size()]);
   return out;
 }
 
@@ -230,8 +240,7 @@ bool Txn::CoversRead(const KeyAccess& access, uint64_t base) {
 Status Txn::RecordRead(ByteView key) {
   if (!RecordsReads() || IsNoKey(key)) return Status::Ok();
   RETURN_IF_ERROR(EnsureSnapshot().status());
-  auto own = accesses_.find(key);
-  if (own != accesses_.end() && CoversRead(own->second, snapshot_.value())) return Status::Ok();
+  if (CoversRead(buffer_->Find(key), snapshot_.value())) return Status::Ok();
   statement_reads_.Add(key, wire::KeyAfter(key), snapshot_.value(), options_.reads_max);
   return CheckSize();
 }
@@ -245,6 +254,7 @@ Result<ScanPage> Txn::Scan(const ScanSpec& spec, ReadRecord record) {
   RETURN_IF_ERROR(EnsureSnapshot().status());
   ASSIGN_OR_RETURN(ScanPage page, manager_->reader_->Scan(snapshot_, spec));
   page = WithOwnWrites(spec, std::move(page));
+  RETURN_IF_ERROR(buffer_->status());
   const Bytes& from = spec.reverse && page.more ? page.resume : spec.start;
   const Bytes& to = !spec.reverse && page.more ? page.resume : spec.end;
   NoteRead(from, to);
@@ -256,43 +266,33 @@ ScanPage Txn::WithOwnWrites(const ScanSpec& spec, ScanPage page) const {
   // The part of the range that this page answers for; own writes outside it belong to later pages.
   const Bytes from = spec.reverse && page.more ? page.resume : spec.start;
   const Bytes to = !spec.reverse && page.more ? page.resume : spec.end;
-  if (!to.empty() && from >= to) return page;
-  const auto begin = accesses_.lower_bound(from);
-  const auto end = to.empty() ? accesses_.end() : accesses_.lower_bound(to);
-  auto at = spec.reverse ? end : begin;
-  // The next own write in the scan's direction, or null.
-  const auto next = [&]() -> const std::pair<const Bytes, KeyAccess>* {
-    while (at != (spec.reverse ? begin : end)) {
-      const auto& entry = spec.reverse ? *--at : *at++;
-      if (entry.second.op != wire::Op::kNone) return &entry;
-    }
-    return nullptr;
-  };
-  const auto* own = next();
-  if (own == nullptr) return page;
+  if ((!to.empty() && from >= to) || !buffer_->has_writes()) return page;
+  WriteBuffer::Cursor own(*buffer_, from, to, spec.reverse);
+  bool has_own = own.NextWrite();
+  if (!has_own) return page;
 
   const size_t rows_max =
       spec.rows_max != 0 ? spec.rows_max : std::max(kMergedRowsMax, page.rows.size());
   std::vector<KeyValue> merged;
-  auto before = [&](const Bytes& a, const Bytes& b) { return spec.reverse ? b < a : a < b; };
+  auto before = [&](ByteView a, ByteView b) { return spec.reverse ? b < a : a < b; };
   size_t stored = 0;
   size_t own_bytes = 0;
-  while ((stored < page.rows.size() || own != nullptr) && merged.size() < rows_max &&
+  while ((stored < page.rows.size() || has_own) && merged.size() < rows_max &&
          own_bytes < kMergedBytesMax) {
-    const bool take_own = own != nullptr && (stored == page.rows.size() ||
-                                             !before(page.rows[stored].key, own->first));
+    const bool take_own =
+        has_own && (stored == page.rows.size() || !before(page.rows[stored].key, own.key()));
     if (!take_own) {
       merged.push_back(std::move(page.rows[stored++]));
       continue;
     }
-    if (stored < page.rows.size() && page.rows[stored].key == own->first) ++stored;
-    if (own->second.op == wire::Op::kPut) {
-      merged.push_back({own->first, own->second.value});
-      own_bytes += own->second.value.size();
+    if (stored < page.rows.size() && page.rows[stored].key == own.key()) ++stored;
+    if (own.access().op == wire::Op::kPut) {
+      merged.push_back({Bytes(own.key()), Bytes(own.access().value)});
+      own_bytes += own.access().value.size();
     }
-    own = next();
+    has_own = own.NextWrite();
   }
-  if (stored < page.rows.size() || own != nullptr) {
+  if (stored < page.rows.size() || has_own) {
     page.more = true;
     page.resume = spec.reverse ? merged.back().key : wire::KeyAfter(merged.back().key);
   }
@@ -302,36 +302,29 @@ ScanPage Txn::WithOwnWrites(const ScanSpec& spec, ScanPage page) const {
 
 // ---- accesses
 
-Txn::KeyAccess& Txn::Touch(ByteView key, uint8_t locked) {
-  auto it = accesses_.find(key);
-  if (it == accesses_.end()) {
-    it = accesses_.emplace(Bytes(key), KeyAccess()).first;
-    bytes_ += key.size() + kAccessOverheadBytes;
-  }
-  undo_.push_back({it->first, it->second, locked});
-  undo_bytes_ += undo_.back().bytes();
-  return it->second;
+bool Txn::HasAccesses() const {
+  return buffer_->bytes() > 0;
+}
+
+uint64_t Txn::BaseNow() const {
+  return has_snapshot_ ? snapshot_.value() : KeyAccess::kPendingBase;
 }
 
 // The oldest base counts: what was read then must still hold.
 bool Txn::HasAccess(ByteView key, AccessKind kind) const {
-  const auto found = accesses_.find(key);
-  return found != accesses_.end() && found->second.base[static_cast<size_t>(kind) - 1] <= BaseNow();
+  return buffer_->Find(key).base_of(kind) <= BaseNow();
 }
 
-void Txn::AddBase(ByteView key, AccessKind kind, KeyAccess* access) {
-  uint64_t& base = access->base[static_cast<size_t>(kind) - 1];
-  if (base <= BaseNow()) return;
-  base = BaseNow();
-  if (has_snapshot_) return;
-  if (pending_.empty()) pending_undo_ = undo_.size();
-  pending_.emplace_back(key);
+void Txn::AddAccess(ByteView key, AccessKind kind, uint8_t locked) {
+  buffer_->Change(key, locked, [this, kind](KeyAccess* access) {
+    access->base_of(kind) = std::min(access->base_of(kind), BaseNow());
+  });
 }
 
 Status Txn::CheckSize() {
   const size_t reads = reads_.encoded_bytes() + statement_reads_.encoded_bytes();
-  const size_t all = bytes_ + undo_bytes_ + reads + wire::kRequestHeaderBytes;
-  if (all <= options_.bytes_max) return Status::Ok();
+  const size_t all = buffer_->bytes() + buffer_->undo_bytes() + reads + wire::kRequestHeaderBytes;
+  if (all <= options_.bytes_max) return buffer_->Spill();
   return Fail(FailureKind::kTooLarge, Code::kResourceExhausted,
               "transaction is larger than borealis.transaction_bytes_max (" +
                   std::to_string(options_.bytes_max) + " bytes)");
@@ -366,8 +359,10 @@ Result<bool> Txn::Lock(ByteView key, AccessKind mode, WaitPolicy policy) {
   RETURN_IF_ERROR(CheckWritable());
   if (key.size() > wire::kKeyBytesMax) return InvalidArgument("key is longer than 16 KiB");
   LockTable& locks = manager_->locks_;
-  const bool had = locks.Holds(owner_.get(), key, mode);
+  const bool had = locks.Holds(owner_.get(), key, mode) || HoldsImplicitly(key, mode);
   if (!had) {
+    MakeOthersLocksExplicit(key);
+    const env::Duration waited = lock_wait();
     LockTable::Released released;
     const auto outcome =
         locks.Acquire(owner_.get(), key, mode, policy, options_.lock_timeout, &released);
@@ -395,10 +390,11 @@ Result<bool> Txn::Lock(ByteView key, AccessKind mode, WaitPolicy policy) {
       skipped_changed_ = true;
       return false;
     }
-    AddBase(key, mode, &Touch(key, static_cast<uint8_t>(mode)));
+    AddAccess(key, mode, static_cast<uint8_t>(mode));
+    if (lock_wait() == waited) MakeLockImplicit(key, mode);
     RETURN_IF_ERROR(CheckReleased(key, mode, released));
   } else if (!HasAccess(key, mode)) {
-    AddBase(key, mode, &Touch(key, 0));
+    AddAccess(key, mode, 0);
   }
   RETURN_IF_ERROR(CheckSize());
   return true;
@@ -411,18 +407,21 @@ Status Txn::Write(ByteView key, wire::Op op, ByteView value, AccessKind kind) {
     return Fail(FailureKind::kTooLarge, Code::kResourceExhausted, "a row is longer than 64 MiB");
   }
   BOREALIS_CHECK(kind >= AccessKind::kNoKeyUpdate && kind != AccessKind::kRead);
-  const size_t saved = undo_.size();
+  const size_t saved = buffer_->position();
   if (kind != AccessKind::kWriteUnchecked) RETURN_IF_ERROR(Lock(key, kind).status());
+  const auto write = [&](KeyAccess* access) {
+    access->base_of(kind) = std::min(access->base_of(kind), BaseNow());
+    // A key once written checked stays so: the stronger kind carries the write.
+    if (!access->written() || access->write_kind != AccessKind::kUpdate) access->write_kind = kind;
+    access->op = op;
+    access->value = value;
+  };
   // What the lock has saved is not saved twice.
-  KeyAccess& access = undo_.size() > saved ? accesses_.find(key)->second : Touch(key, 0);
-  AddBase(key, kind, &access);
-  bytes_ += value.size();
-  bytes_ -= access.value.size();
-  // A key once written checked stays so: the stronger kind carries the write.
-  const bool keep = access.op != wire::Op::kNone && access.write_kind == AccessKind::kUpdate;
-  if (!keep) access.write_kind = kind;
-  access.op = op;
-  access.value.assign(value.data(), value.size());
+  if (buffer_->position() > saved) {
+    buffer_->Amend(key, std::cref(write));
+  } else {
+    buffer_->Change(key, 0, std::cref(write));
+  }
   if (static_cast<uint8_t>(key[0]) == static_cast<uint8_t>(wire::Keyspace::kSystem))
     ++system_writes_;
   return CheckSize();
@@ -440,7 +439,7 @@ Status Txn::AddRead(ByteView key) {
   BOREALIS_CHECK(active_);
   if (IsNoKey(key)) return Status::Ok();
   if (HasAccess(key, AccessKind::kRead)) return Status::Ok();
-  AddBase(key, AccessKind::kRead, &Touch(key, 0));
+  AddAccess(key, AccessKind::kRead, 0);
   return CheckSize();
 }
 
@@ -465,98 +464,56 @@ Status Txn::AddReadRange(ByteView start, ByteView end) {
 
 void Txn::UndoTo(size_t position, bool keep_locks, bool keep_reads) {
   constexpr size_t kReadSlot = static_cast<size_t>(AccessKind::kRead) - 1;
-  std::vector<std::pair<Bytes, uint8_t>> kept;
-  while (undo_.size() > position) {
-    Undo undo = std::move(undo_.back());
-    undo_.pop_back();
-    undo_bytes_ -= undo.bytes();
-    if (undo.key.empty()) {
-      undo_actions_.back()();
-      undo_actions_.pop_back();
-      continue;
-    }
-    // It is gone if it had nothing but a lock that is kept.
-    const auto [it, gone] = accesses_.try_emplace(undo.key);
-    if (gone) bytes_ += undo.key.size() + kAccessOverheadBytes;
+  const auto on_undone = [&](ByteView key, uint8_t locked, const KeyAccess& undone,
+                             KeyAccess* restored) {
     // A lock is taken for what is there, or is not, and the client may have been told: the lock
     // goes, the knowledge stays.
-    uint64_t read_base = it->second.base[kReadSlot];
+    uint64_t read_base = undone.base[kReadSlot];
     for (size_t slot = 0; slot < kReadSlot && RecordsReads() && keep_reads; ++slot) {
-      if (it->second.base[slot] < undo.before.base[slot]) {
-        read_base = std::min(read_base, it->second.base[slot]);
+      if (undone.base[slot] < restored->base[slot]) {
+        read_base = std::min(read_base, undone.base[slot]);
       }
     }
-    bytes_ -= it->second.value.size();
-    it->second = std::move(undo.before);
-    bytes_ += it->second.value.size();
-    if (keep_reads && read_base < it->second.base[kReadSlot])
-      it->second.base[kReadSlot] = read_base;
-    if (undo.locked != 0 && keep_locks) {
-      kept.emplace_back(undo.key, undo.locked);
-    } else if (undo.locked != 0) {
-      manager_->locks_.Release(owner_.get(), undo.key, static_cast<AccessKind>(undo.locked));
+    if (keep_reads) restored->base[kReadSlot] = std::min(restored->base[kReadSlot], read_base);
+    if (locked != 0 && !keep_locks) {
+      manager_->locks_.Release(owner_.get(), key, static_cast<AccessKind>(locked));
     }
-    if (static_cast<uint8_t>(undo.key[0]) == static_cast<uint8_t>(wire::Keyspace::kSystem)) {
+    if (static_cast<uint8_t>(key[0]) == static_cast<uint8_t>(wire::Keyspace::kSystem)) {
       ++system_writes_;
     }
-    const bool empty = it->second.op == wire::Op::kNone &&
-                       std::all_of(it->second.base.begin(), it->second.base.end(),
-                                   [](uint64_t base) { return base == KeyAccess::kNoBase; });
-    if (!empty) continue;
-    bytes_ -= it->first.size() + kAccessOverheadBytes;
-    accesses_.erase(it);
-  }
-  pending_undo_ = std::min(pending_undo_, undo_.size());
-  // A savepoint before them still has to release them.
-  for (const auto& [key, locked] : kept) Touch(key, locked);
+  };
+  buffer_->UndoTo(position, keep_locks, std::cref(on_undone));
 }
 
 Savepoint Txn::SetSavepoint() {
-  return undo_.size();
+  return buffer_->position();
 }
 
 void Txn::RollbackTo(Savepoint savepoint) {
-  BOREALIS_CHECK(active_ && savepoint <= undo_.size());
+  BOREALIS_CHECK(active_ && savepoint <= buffer_->position());
   UndoTo(savepoint, /*keep_locks=*/false, /*keep_reads=*/true);
-  statement_start_ = std::min(statement_start_, undo_.size());
+  statement_start_ = std::min(statement_start_, buffer_->position());
   failure_ = FailureKind::kNone;
 }
 
 void Txn::ForgetUndo() {
-  DropInSlices(LoopOfFiber(), &undo_);
-  undo_actions_.clear();
-  statement_start_ = pending_undo_ = undo_bytes_ = 0;
+  buffer_->ForgetUndo();
+  statement_start_ = 0;
 }
 
 void Txn::OnUndo(std::function<void()> undo) {
-  undo_.emplace_back();
-  undo_actions_.push_back(std::move(undo));
+  buffer_->OnUndo(std::move(undo));
 }
 
 void Txn::VisitWrites(ByteView start, ByteView end,
                       const std::function<void(ByteView, std::optional<ByteView>)>& visit) const {
-  for (auto it = accesses_.lower_bound(start); it != accesses_.end(); ++it) {
-    if (!end.empty() && ByteView(it->first) >= end) break;
-    if (it->second.op == wire::Op::kPut) visit(it->first, ByteView(it->second.value));
-    if (it->second.op == wire::Op::kDelete) visit(it->first, std::nullopt);
+  for (WriteBuffer::Cursor own(*buffer_, start, end); own.NextWrite();) {
+    const KeyAccess& write = own.access();
+    visit(own.key(), write.op == wire::Op::kPut ? std::optional(write.value) : std::nullopt);
   }
 }
 
 // ---- end
-
-void Txn::ResolvePending(Version base) {
-  if (pending_.empty()) return;
-  auto resolve = [&](KeyAccess* access) {
-    for (uint64_t& b : access->base) {
-      if (b == KeyAccess::kPendingBase) b = base.value();
-    }
-  };
-  for (const Bytes& key : pending_) {
-    if (const auto it = accesses_.find(key); it != accesses_.end()) resolve(&it->second);
-  }
-  for (size_t i = pending_undo_; i < undo_.size(); ++i) resolve(&undo_[i].before);
-  pending_.clear();
-}
 
 void Txn::Rollback() {
   if (!active_) return;
@@ -567,6 +524,7 @@ void Txn::Rollback() {
 void Txn::End(Version committed) {
   active_ = false;
   manager_->active_.erase(this);
+  std::erase(manager_->implicit_holders_, this);
   env::Loop* const loop = LoopOfFiber();
   const bool many = LockTable::HeldKeys(*owner_) > kSlice;
   if (committed > manager_->storage_->local_version()) {
@@ -577,13 +535,11 @@ void Txn::End(Version committed) {
   } else {
     manager_->locks_.ReleaseAll(owner_.get(), committed, id_);
   }
-  DropInSlices(loop, &accesses_);
+  buffer_->Clear();
   reads_.Clear();
   statement_reads_.Clear();
   fetched_.Clear();
   statement_fetched_.Clear();
-  DropInSlices(loop, &undo_);
-  undo_actions_.clear();
   deferred_.reset();
 }
 

@@ -15,9 +15,7 @@
 // row lock and reads after it sees what the holder wrote.
 #pragma once
 
-#include <array>
 #include <chrono>
-#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -39,7 +37,15 @@
 #include "writer-node/txn/lock_table.h"
 #include "writer-node/txn/read_set.h"
 
+namespace borealis::spill {
+class Workspace;
+}  // namespace borealis::spill
+
 namespace borealis::txn {
+
+class Locker;
+class WriteBuffer;
+struct KeyAccess;
 
 using buffer_pool::KeyValue;
 using buffer_pool::ScanPage;
@@ -58,6 +64,9 @@ struct TxnOptions {
   Isolation isolation = Isolation::kRepeatableRead;
   ReadConsistency consistency = ReadConsistency::kStrong;
   bool read_only = false;
+  // The process id of the session, and whether its locks wait across writers.
+  uint64_t session = 0;
+  bool waits = false;
   // Whole budget for a ReadIndex or a commit: borealis.quorum_wait.
   std::chrono::milliseconds quorum_wait{10000};
   // lock_timeout; 0 = wait for ever.
@@ -68,7 +77,11 @@ struct TxnOptions {
   // From this size on a transaction is sent in chunks of the second size, while others commit
   // between them (docs/design/large-transactions.md).
   size_t whole_bytes_max = 1u << 20;
-  size_t chunk_bytes = 64u << 10;
+  size_t chunk_bytes = 1u << 20;
+  // The part of the write buffer that stays in memory; the rest goes to temporary files.
+  size_t buffer_bytes = 8u << 20;
+  // Row locks beyond so many take no room in the writer's lock table (implicit_locks.cc).
+  size_t explicit_locks_max = 8192;
   // Of a serializable transaction's reads; beyond it they are widened.
   ReadSet::Limits reads_max;
   // Local consistency never reads below it: the session's last commit, so that it sees its own
@@ -150,6 +163,8 @@ class Txn {
   // kBelowHorizon: it was held for too long (TxnManager::SnapshotLimits), and its versions are
   // going.
   Result<Version> EnsureSnapshot();
+  // Reads at a version that another transaction has exported.
+  Status UseSnapshot(Version version);
   // The snapshot in use, none before it was taken.
   Version snapshot() const { return snapshot_; }
   // False when the snapshot came from the local version (start_local).
@@ -191,7 +206,7 @@ class Txn {
   // snapshot is a prefix of the log's order.
   bool RecordsReads() const {
     return options_.isolation == Isolation::kSerializable &&
-           !(options_.read_only && accesses_.empty());
+           !(options_.read_only && !HasAccesses());
   }
   // For reads with kByCaller: [start, end) of one index, or a key, was really used, be it empty.
   // Without effect unless RecordsReads().
@@ -233,6 +248,7 @@ class Txn {
 
   // ---- own writes, for the catalog's overlay of uncommitted DDL
   // Calls `visit` for each buffered write of [start, end), in key order; none stands for a delete.
+  // The views are valid during the call of `visit` only.
   void VisitWrites(ByteView start, ByteView end,
                    const std::function<void(ByteView, std::optional<ByteView>)>& visit) const;
   // Changes whenever a write to the system keyspace was made or undone; 0 while there was none.
@@ -263,49 +279,31 @@ class Txn {
   // Holds the executor's deferred constraint checks for as long as the transaction lives.
   std::shared_ptr<void>& deferred() { return deferred_; }
 
+  // Returns the writer's memory budget and temporary directory.
+  spill::Workspace* workspace() const;
+
   FailureKind failure() const { return failure_; }
   const std::optional<ConflictInfo>& conflict() const { return conflict_; }
 
  private:
+  friend class NestedStatement;
   friend class TxnManager;
   static constexpr char kConcurrentUpdate[] = "could not serialize access due to concurrent update";
-  // Everything this transaction does with one key. base[kind - 1] is the oldest snapshot under
-  // which it made an access of that kind; kNoBase: it made none; kPendingBase: made before the
-  // statement had a snapshot.
-  struct KeyAccess {
-    static constexpr uint64_t kNoBase = UINT64_MAX;
-    static constexpr uint64_t kPendingBase = UINT64_MAX - 1;
-    std::array<uint64_t, 6> base{kNoBase, kNoBase, kNoBase, kNoBase, kNoBase, kNoBase};
-    wire::Op op = wire::Op::kNone;
-    AccessKind write_kind = AccessKind::kUpdate;  // when op is set
-    Bytes value;
-  };
-  // The state of a key before a change, and the row lock that came with the change (0 = none). An
-  // empty key stands for an entry of undo_actions_.
-  struct Undo {
-    Bytes key;
-    KeyAccess before;
-    uint8_t locked = 0;
-    // Of a row that had been changed before: the others count by what is there now.
-    size_t bytes() const {
-      const bool written = before.op != wire::Op::kNone;
-      return written ? key.size() + before.value.size() + wire::kAccessRecordBytes : 0;
-    }
-  };
   Txn(TxnManager* manager, const TxnOptions& options);
   Status Fail(FailureKind kind, Code code, std::string message);
   Status CheckWritable();
-  // The entry of a key, after its present state was saved for undo.
-  KeyAccess& Touch(ByteView key, uint8_t locked);
+  bool HasAccesses() const;
   // The base of an access that is made now.
-  uint64_t BaseNow() const { return has_snapshot_ ? snapshot_.value() : KeyAccess::kPendingBase; }
+  uint64_t BaseNow() const;
   // Whether there is an access of that kind that one made now would add nothing to.
   bool HasAccess(ByteView key, AccessKind kind) const;
-  void AddBase(ByteView key, AccessKind kind, KeyAccess* access);
+  // Records an access that is made now. `locked` is the row lock that came with it, or 0.
+  void AddAccess(ByteView key, AccessKind kind, uint8_t locked);
   Status Write(ByteView key, wire::Op op, ByteView value, AccessKind kind);
   void UndoTo(size_t position, bool keep_locks, bool keep_reads);
   // A lock protects what it names as a READ would: SHARE and above, taken by this snapshot.
   static bool CoversRead(const KeyAccess& access, uint64_t base);
+  // Follows each change of the write buffer, and lets it spill: this may block the fiber.
   Status CheckSize();
   ScanPage WithOwnWrites(const ScanSpec& spec, ScanPage page) const;
   Status TakeSnapshot();
@@ -322,6 +320,10 @@ class Txn {
   // `builder` made the request, or the part, that has the access which the verdict names.
   Result<CommitResult> Judge(const wire::Verdict& verdict, const wire::RequestBuilder& builder);
   Result<CommitResult> CommitWhole();
+  // implicit_locks.cc
+  bool HoldsImplicitly(ByteView key, AccessKind mode) const;
+  void MakeLockImplicit(ByteView key, AccessKind mode);
+  void MakeOthersLocksExplicit(ByteView key);
   // large_commit.cc
   using OnChunk = std::function<Result<bool>(wire::RequestBuilder*)>;
   Status CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) const;
@@ -335,7 +337,6 @@ class Txn {
   // end of ddl_reads.cc
   void EndStatementReads();
   void CountWrites() const;
-  void ResolvePending(Version base);
   void End(Version committed);
 
   TxnManager* const manager_;
@@ -351,12 +352,15 @@ class Txn {
   bool snapshot_strong_ = false;
   bool start_local_ = false;
   bool snapshot_too_old_ = false;
+  // Set by NestedStatement: how many frames keep their snapshot over BeginStatement(), and the
+  // snapshot of the outermost statement, which must stay readable.
+  int keep_snapshot_ = 0;
+  Version outer_snapshot_;
   // Of ask_ahead, until EnsureStrong: left after this statement began.
   storage_client::Storage::PendingVersion asked_;
 
   std::unique_ptr<LockTable::Owner> owner_ = std::make_unique<LockTable::Owner>();
-  // Ordered by key: scans merge with it.
-  std::map<Bytes, KeyAccess, std::less<>> accesses_;
+  const std::unique_ptr<WriteBuffer> buffer_;
   // READ accesses of ranges, and of keys in a serializable transaction: of the statements before
   // this one, and of this one, which may be run again.
   ReadSet reads_;
@@ -365,19 +369,11 @@ class Txn {
   ReadSet fetched_;
   ReadSet statement_fetched_;
   std::vector<TableId> certified_tables_;  // by CertifyReadsOf
-  std::vector<std::function<void()>> undo_actions_;
-  std::deque<Undo> undo_;            // grows without moving what it has
-  size_t statement_start_ = 0;       // position in undo_
-  uint64_t statement_ = 0;           // count of BeginStatement
-  uint64_t snapshot_statement_ = 0;  // the one that took the snapshot
-  // Keys with pending bases, each perhaps several times or without one any more; and the size of
-  // undo_ when the first got one: only what was saved since can have some.
-  std::vector<Bytes> pending_;
-  size_t pending_undo_ = 0;
+  size_t statement_start_ = 0;             // position in the undo log
+  uint64_t statement_ = 0;                 // count of BeginStatement
+  uint64_t snapshot_statement_ = 0;        // the one that took the snapshot
   bool skipped_changed_ = false;
   uint64_t system_writes_ = 0;
-  size_t bytes_ = 0;       // of keys and values in accesses_
-  size_t undo_bytes_ = 0;  // of undo_, see Undo::bytes
 
   TxnId id_;
   FailureKind failure_ = FailureKind::kNone;
@@ -424,6 +420,9 @@ class TxnManager : public storage_client::StreamObserver {
 
   storage_client::Storage* storage() { return storage_; }
   buffer_pool::Reader* reader() { return reader_; }
+  // Sets where transactions that begin from here on spill. Without it they stay in memory.
+  void set_workspace(spill::Workspace* workspace) { workspace_ = workspace; }
+  spill::Workspace* workspace() const { return workspace_; }
   // Whether the next statement should count on the local version being the strong one. Each that
   // counted on it in vain, and paid a read for nothing, doubles how many do not, up to 64.
   bool ShouldAskAhead() { return to_skip_ == 0 || --to_skip_ == 0; }
@@ -452,7 +451,9 @@ class TxnManager : public storage_client::StreamObserver {
                const TxnId& txn);
   storage_client::Storage* const storage_;
   buffer_pool::Reader* const reader_;
+  spill::Workspace* workspace_;
   LockTable locks_;
+  std::vector<Txn*> implicit_holders_;  // of row locks that are not in locks_
   std::list<Lingering> lingering_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   void AskedAhead(bool stood);

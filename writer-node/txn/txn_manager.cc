@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "common/env/fiber.h"
+#include "writer-node/spill/workspace.h"
 #include "writer-node/txn/in_slices.h"
 #include "writer-node/txn/txn.h"
 
@@ -21,7 +22,10 @@ Bytes WriterKey(Incarnation incarnation) {
 
 TxnManager::TxnManager(storage_client::Storage* storage, buffer_pool::Reader* reader,
                        SnapshotLimits limits)
-    : storage_(storage), reader_(reader), limits_(limits) {
+    : storage_(storage),
+      reader_(reader),
+      workspace_(spill::Workspace::InMemory()),
+      limits_(limits) {
   storage_->AddObserver(this);
   storage_->SetReadFloor([this](env::MonotonicTime now) { return ReadFloor(now); });
 }
@@ -110,7 +114,9 @@ void TxnManager::AskedAhead(bool stood) {
 Version TxnManager::OldestSnapshot() const {
   Version oldest = storage_->local_version();
   for (const auto& [txn, active] : active_) {
-    if (!txn->has_snapshot_ || txn->snapshot_too_old_) continue;
+    if (txn->snapshot_too_old_) continue;
+    if (txn->outer_snapshot_) oldest = std::min(oldest, txn->outer_snapshot_);
+    if (!txn->has_snapshot_) continue;
     oldest = std::min(oldest, active.snapshot);
   }
   return oldest;
