@@ -13,10 +13,11 @@
 #include "common/env/direct_file.h"
 #include "common/env/process.h"
 #include "common/env/thread.h"
+#include "common/fault/injector.h"
 #include "common/obs/http.h"
 #include "common/rpc/admin_server.h"
 #include "storage-node/main/flags.h"
-#include "storage-node/main/slow_disk.h"
+#include "storage-node/main/planted_bug.h"
 #include "storage-node/mvcc/rocks_store.h"
 #include "storage-node/replica/scrubber.h"
 #include "storage-node/replica/snapshot_install.h"
@@ -183,14 +184,13 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   obs::Registry metrics;
   env::AsioLoop loop("storage");
   const auto plain = env::MakeAsioNetwork(loop);
-  tls::Program tls(*plain, flags.tls, metrics, logger.Component("tls"));
+  fault::Injector faults(flags.chaos_enabled, flags.replica.cluster, *plain, /*has_disk=*/true);
+  tls::Program tls(faults.network(), flags.tls, metrics, logger.Component("tls"));
 
-  SlowDisk disk(env::PosixFileSystem());
   replica::Environment environment;
   environment.loop = &loop;
   environment.network = &tls.network();
-  environment.files = &env::PosixFileSystem();
-  if (flags.chaos_enabled) environment.files = &disk;
+  environment.files = &faults.files();
   environment.open_store = mvcc::OpenRocksStore;
   environment.clock = &env::SystemClock();
   environment.random = &env::SystemRandom();
@@ -225,8 +225,8 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   service::AdminOptions administration{flags.replica.cluster, flags.replica.id,    flags.zone,
                                        kSoftwareVersion,      flags.chaos_enabled, nullptr};
   if (flags.chaos_enabled) {
-    administration.slow_disk = [&disk](env::Duration sync_delay, env::Duration duration) {
-      disk.SlowDown(sync_delay, duration);
+    administration.slow_disk = [&faults](env::Duration sync_delay, env::Duration duration) {
+      faults.disk().SlowDown(sync_delay, duration);
     };
   }
   replica::Scrubber scrubber(ScrubOptions(flags, environment, *replica));
@@ -235,6 +235,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
     flags.parameters->Describe(flags.tls.cluster.get(), out);
   };
   flags.parameters->Serve(admin, sink, nullptr);
+  faults.Register(admin);
   service::RegisterAdmin(admin, loop, *replica, administration);
   StopFlag stop;
   Retirement retirement(loop, *replica, logger, stop);
@@ -281,9 +282,7 @@ int main(int argc, char** argv) {
   const storage_main::Flags flags = storage_main::ParseFlagsOrExit(argc, argv);
   obs::LogSink sink;
   sink.SetLevel(*obs::ParseLevel(flags.log_level));
-#if BOREALIS_PLANT_ACK_BEFORE_QUORUM
-  obs::Logger(&sink, "storage").Warning("built with a planted bug: ack_before_quorum");
-#endif
+  storage_main::PlantBug(obs::Logger(&sink, "storage"));
   Status status;
   for (bool again = true; again;) {
     again = false;

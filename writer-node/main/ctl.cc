@@ -5,6 +5,7 @@
 //   borealis-ctl drain   HOST:PORT MILLISECONDS
 //   borealis-ctl pause   member|writer HOST:PORT MILLISECONDS
 //   borealis-ctl crash   member|writer HOST:PORT
+//   borealis-ctl fault   HOST:PORT TYPE ...       (ctl_fault.h)
 //   borealis-ctl transfer HOST:PORT [MEMBER]
 //   borealis-ctl scrub   HOST:PORT    (a member reads and checks all its data; status says how far)
 //   borealis-ctl members HOST:PORT CHANGE...      (asked of the leader; all in one change)
@@ -27,6 +28,7 @@
 #include "common/tls/flags.h"
 #include "proto/admin.pb.h"
 #include "writer-node/main/ctl_certs.h"
+#include "writer-node/main/ctl_fault.h"
 
 namespace borealis {
 namespace {
@@ -41,6 +43,8 @@ int Usage() {
                "       borealis-ctl drain HOST:PORT MILLISECONDS\n"
                "       borealis-ctl pause member|writer HOST:PORT MILLISECONDS\n"
                "       borealis-ctl crash member|writer HOST:PORT\n"
+               "       borealis-ctl fault HOST:PORT cut-link|slow-link|slow-disk|fail-disk|full-disk|"
+               "power-loss [duration-ms=N] [delay-ms=N] [peer=IP[:PORT]]...\n"
                "       borealis-ctl transfer HOST:PORT [MEMBER]\n"
                "       borealis-ctl scrub HOST:PORT\n"
                "       borealis-ctl members HOST:PORT [add=ID=HOST:PORT[@ZONE]] [promote=ID] "
@@ -160,6 +164,11 @@ int Run(const std::vector<std::string>& args) {
   }
   if (command == "crash" && args.size() == 3 && writer) {
     return Crash<v1::WriterStatusRequest, v1::WriterStatusResponse>(args[2], "WriterAdmin");
+  }
+  if (command == "fault" && args.size() >= 3) {
+    const auto request = ctl::ParseFault({args.begin() + 2, args.end()});
+    if (!request) return Usage();
+    return Call<v1::InjectRequest, v1::InjectResponse>(args[1], "Faults/Inject", *request);
   }
   if (command == "transfer" && (args.size() == 2 || args.size() == 3)) {
     v1::TransferLeadershipRequest request;

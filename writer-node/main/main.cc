@@ -9,6 +9,7 @@
 
 #include "common/env/process.h"
 #include "common/env/thread.h"
+#include "common/fault/injector.h"
 #include "common/obs/http.h"
 #include "common/rpc/admin_server.h"
 #include "writer-node/main/writer.h"
@@ -88,7 +89,8 @@ Status Run(const Flags& flags, obs::LogSink& sink) {
   obs::Registry metrics;
   env::AsioLoop loop("writer");
   const auto network = env::MakeAsioNetwork(loop);
-  tls::Program tls(*network, flags.tls, metrics, logger.Component("tls"));
+  fault::Injector faults(flags.chaos_enabled, flags.storage.cluster, *network, /*has_disk=*/false);
+  tls::Program tls(faults.network(), flags.tls, metrics, logger.Component("tls"));
   StopFlag stop;
   Writer writer(
       flags, loop, *network, tls.network(), metrics, logger, [&stop] { stop.Set(); },
@@ -108,6 +110,7 @@ Status Run(const Flags& flags, obs::LogSink& sink) {
   flags.parameters->Serve(admin, sink, [&loop, &writer](tuning::SessionSettings settings) {
     env::RunOnLoop(loop, [&] { writer.SetDefaults(std::move(settings)); });
   });
+  faults.Register(admin);
   if (flags.tls.cluster != nullptr) {
     admin.UseTls(flags.tls.cluster, [log = logger.Component("admin")](const Status& why) {
       log.Warning("a call was refused", {{"why", why}});
