@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "chaos/workload/bank.h"
+#include "chaos/workload/workload.h"
 #include "common/config/config.h"
 #include "common/env/file.h"
 #include "common/env/loop.h"
@@ -74,6 +74,7 @@ struct Flags {
       result_file, http_listen, tls_ca;
   config::Param<int64_t> clients, accounts, seed;
   config::Param<env::Duration> duration;
+  config::Param<bool> drop_tables;
 };
 
 Flags Register(config::Registry& r) {
@@ -92,7 +93,7 @@ Flags Register(config::Registry& r) {
       .prefix =
           r.String({.name = "table-prefix", .description = "begins the tables' names"}, "bank", 40),
       .workload =
-          r.Enum({.name = "workload", .description = "what the clients do"}, "Bank", {"Bank"}),
+          r.Enum({.name = "workload", .description = "what the clients do"}, "Bank", WorkloadTypes()),
       .faults = r.String(
           {.name = "faults", .description = "planned faults for the report, as 20s:name,50s:name"},
           ""),
@@ -111,11 +112,14 @@ Flags Register(config::Registry& r) {
       .seed = r.Int({.name = "seed", .description = "of the clients' choices"}, 1, 0, 1 << 30),
       .duration = r.Time({.name = "duration", .description = "how long the load runs"}, seconds(60),
                          seconds(1), hours(24)),
+      .drop_tables = r.Bool({.name = "drop-tables",
+                             .description = "drop the tables at the end, unless a check failed"},
+                            false),
   };
 }
 
-Result<BankOptions> MakeOptions(const Flags& flags) {
-  BankOptions options;
+Result<WorkloadOptions> MakeOptions(const Flags& flags) {
+  WorkloadOptions options;
   ASSIGN_OR_RETURN(options.targets, ParseTargets(*flags.writers));
   ASSIGN_OR_RETURN(options.faults, ParseFaults(*flags.faults));
   ASSIGN_OR_RETURN(options.credentials.password, ReadSecret(*flags.password_file));
@@ -125,6 +129,8 @@ Result<BankOptions> MakeOptions(const Flags& flags) {
   if (!options.credentials.tls_ca.empty()) {
     RETURN_IF_ERROR(env::PosixFileSystem().ReadFile(options.credentials.tls_ca).status());
   }
+  options.type = *flags.workload;
+  options.drop_tables = *flags.drop_tables;
   options.prefix = *flags.prefix;
   for (char c : options.prefix) {
     if (c != '_' && !(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9')) {
@@ -139,7 +145,7 @@ Result<BankOptions> MakeOptions(const Flags& flags) {
 }
 
 // Runs with the HTTP server on its own loop; `loading` is what /readyz answers.
-int Run(const Flags& flags, const BankOptions& options) {
+int Run(const Flags& flags, const WorkloadOptions& options) {
   env::AsioLoop loop("http");
   std::unique_ptr<env::Network> network = env::MakeAsioNetwork(loop);
   obs::HttpServer http(*network);
@@ -159,7 +165,7 @@ int Run(const Flags& flags, const BankOptions& options) {
     if (signal != SIGINT || enough.exchange(true)) std::_Exit(1);
   });
   loop.Start();
-  BankEvents events;
+  WorkloadEvents events;
   events.enough = [&enough] { return enough.load(); };
   events.started = [&] {
     loading = true;
@@ -177,7 +183,7 @@ int Run(const Flags& flags, const BankOptions& options) {
     loading = false;
     std::fprintf(stderr, "load ended; checking\n");
   };
-  Result<BankReport> report = RunBank(options, events);
+  Result<WorkloadReport> report = RunWorkload(options, events);
   loop.Stop();
   if (!report.ok()) {
     std::fprintf(stderr, "borealis-chaos: %s\n", report.status().message().c_str());
@@ -203,7 +209,7 @@ int main(int argc, char** argv) {
   config::Registry registry("borealis-chaos", "runs a workload against a cluster and checks it");
   chaos::Flags flags = chaos::Register(registry);
   config::ParseCommandLineOrExit(registry, argc, argv);
-  Result<chaos::BankOptions> options = chaos::MakeOptions(flags);
+  Result<chaos::WorkloadOptions> options = chaos::MakeOptions(flags);
   if (!options.ok()) {
     std::fprintf(stderr, "borealis-chaos: %s\n", options.status().message().c_str());
     return 2;

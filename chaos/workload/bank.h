@@ -21,73 +21,23 @@
 // After the idea of Jepsen's bank test, with a ledger added so that every loss has a name.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <string>
-#include <vector>
-
-#include "chaos/sql/connection.h"
-#include "chaos/workload/gaps.h"
-#include "common/env/clock.h"
+#include "chaos/workload/client.h"
 
 namespace borealis::chaos {
 
-// A moment, from the start of the run, at which somebody else breaks something: for the report.
-struct PlannedFault {
-  std::string name;
-  env::Duration at{};
+// One writer's view of the tables at the end.
+struct FinalState {
+  std::string writer;
+  std::map<int64_t, int64_t> balances;  // account -> balance
+  struct Row {
+    int64_t id, source, destination, amount;
+    friend bool operator==(const Row&, const Row&) = default;
+    friend auto operator<=>(const Row&, const Row&) = default;
+  };
+  std::vector<Row> transfers;
 };
 
-struct BankOptions {
-  std::vector<Target> targets;
-  Credentials credentials;
-  std::string prefix = "bank";  // of the two tables, which are dropped and created anew
-  int clients = 16;
-  int accounts = 1000;
-  env::Duration duration = std::chrono::seconds(60);
-  env::Duration statement_timeout = std::chrono::seconds(3);  // then the client goes elsewhere
-  env::Duration connect_timeout = std::chrono::seconds(2);
-  env::Duration check_timeout = std::chrono::seconds(120);  // for each step of the final check
-  uint64_t seed = 1;
-  std::vector<PlannedFault> faults;
-};
-
-struct FaultReport {
-  std::string name;
-  env::Duration at{};
-  env::Duration write_gap{};  // the longest gap from the fault to the next fault
-};
-
-struct BankReport {
-  uint64_t acknowledged = 0;
-  uint64_t in_doubt = 0;
-  uint64_t in_doubt_committed = 0;
-  uint64_t lost = 0;
-  uint64_t duplicated = 0;
-  uint64_t anomalies = 0;
-  uint64_t snapshots = 0;
-  std::map<std::string, uint64_t> errors;  // by SQLSTATE, or "connection"; each was retried
-  env::Duration write_gap_max{};
-  env::Duration write_gap_p99{};
-  std::vector<Gap> longest_gaps;
-  std::vector<FaultReport> faults;
-  std::vector<std::string> findings;  // sentences about what was wrong, at most 20
-  env::Duration ran{};
-
-  std::string ToJson() const;
-};
-
-// Events of a run, for progress and for readiness.
-struct BankEvents {
-  std::function<void()> started;  // tables are there, the clients begin
-  std::function<void(env::Duration, uint64_t)>
-      progress;                  // about every second: elapsed, acknowledged
-  std::function<bool()> enough;  // asked about every second: true ends the load before its time
-  std::function<void()> verifying;
-};
-
-// Runs the whole workload: set-up, load, checks. An error only when the tables could not be made or
-// the final check could not be done in time: then nothing is known. Blocks the calling thread.
-Result<BankReport> RunBank(const BankOptions& options, const BankEvents& events);
+// Adds what is wrong with `states` to the run's findings and the report's counters. Pure otherwise.
+void Verify(WorkloadRun& run, const std::vector<FinalState>& states, WorkloadReport* report);
 
 }  // namespace borealis::chaos

@@ -4,7 +4,7 @@
 #include <atomic>
 #include <memory>
 
-#include "chaos/workload/bank.h"
+#include "chaos/workload/workload.h"
 #include "chaos/workload/history.h"
 #include "common/env/random.h"
 
@@ -13,7 +13,7 @@ namespace borealis::chaos {
 // Holds a connection to one of the targets, and opens one to the next when that breaks. One thread.
 class RovingSession {
  public:
-  RovingSession(const BankOptions& options, size_t first_target)
+  RovingSession(const WorkloadOptions& options, size_t first_target)
       : options_(options), home_(first_target % options.targets.size()), target_(home_) {}
 
   // The open connection, or null: nothing answered in one try each (the caller tries again).
@@ -25,7 +25,7 @@ class RovingSession {
   const std::string& target_name() const { return options_.targets[target_].name; }
 
  private:
-  const BankOptions& options_;
+  const WorkloadOptions& options_;
   const size_t home_;
   size_t target_;
   env::MonotonicTime connected_at_;
@@ -33,8 +33,8 @@ class RovingSession {
 };
 
 // What the threads of a run share.
-struct BankRun {
-  const BankOptions& options;
+struct WorkloadRun {
+  const WorkloadOptions& options;
   History history;
   GapMeter gaps;
   std::atomic<bool> stop{false};
@@ -43,18 +43,27 @@ struct BankRun {
   uint64_t anomalies = 0;             // guarded by mu
   uint64_t snapshots = 0;             // guarded by mu
 
+  // Records a sentence about a defect. Anomaly also counts it; lost and duplicated writes have
+  // counters of their own.
+  void Finding(const std::string& sentence);
   void Anomaly(const std::string& sentence);
 };
 
-// A client's loop: transfers until `stop`. Client numbers start at 0.
-void RunClient(BankRun& run, int client);
-// The reader's loop: snapshots on changing writers until `stop`.
-void RunReader(BankRun& run);
-
-inline constexpr int64_t kInitialBalance = 1000;
 inline constexpr size_t kFindingsMax = 20;
-// The two tables, as SQL identifiers.
-std::string AccountsTable(const BankOptions& options);
-std::string TransfersTable(const BankOptions& options);
+inline constexpr env::Duration kRetryPause = std::chrono::milliseconds(5);
+
+// Runs a transaction's statements, and returns the last answer or the first that is not ok.
+using TxnBody = std::function<Answer(Connection&)>;
+
+// Runs `begin`, the body and COMMIT, and records the outcome under `id`.
+Told TransactOnce(WorkloadRun& run, RovingSession& session, int64_t id, const std::string& begin,
+                  const TxnBody& body);
+// Repeats TransactOnce while it is refused and the run lasts. A transaction in doubt is never
+// repeated, since it may have committed.
+Told Transact(WorkloadRun& run, RovingSession& session, int64_t id, const std::string& begin,
+              const TxnBody& body);
+
+// Returns the first value of the first row, or 0 if there is no row.
+int64_t FirstNumber(const Answer& answer);
 
 }  // namespace borealis::chaos

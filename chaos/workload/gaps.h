@@ -18,6 +18,8 @@ struct Gap {
 class GapMeter {
  public:
   explicit GapMeter(env::MonotonicTime start) : start_(start) {}
+  // Moves the start. Call it before any other thread uses the meter.
+  void StartAt(env::MonotonicTime start) { start_ = start; }
   void Acknowledged(env::MonotonicTime when);
 
   // Over the time from the start to `end`, both of which count as acknowledgements: an outage that
@@ -33,7 +35,7 @@ class GapMeter {
  private:
   std::vector<Gap> All(env::MonotonicTime end) const;
 
-  const env::MonotonicTime start_;
+  env::MonotonicTime start_;
   mutable std::mutex mu_;
   std::vector<env::MonotonicTime> acknowledged_;  // guarded by mu_, in order of arrival
 };

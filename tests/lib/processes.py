@@ -117,7 +117,7 @@ class Bank:
     made under load."""
     SPARE_SECONDS = 900
 
-    def __init__(self, cluster, seconds, clients=16, faults="", writers=None, prefix="bank"):
+    def __init__(self, cluster, seconds, clients=16, faults="", writers=None, prefix="bank", workload="Bank"):
         self.seconds, self.marks = seconds, []
         self.scratch = tempfile.mkdtemp(prefix="borealis-bank-", dir=os.environ.get("BOREALIS_SCRATCH"))
         targets = ",".join(f"writer-{n}=127.0.0.1:{cluster.writer_port(n)}" for n in writers or cluster.writers)
@@ -126,7 +126,7 @@ class Bank:
         self.process = subprocess.Popen(
             [cluster.build / "bin/borealis-chaos", f"--writers={targets}", f"--password-file={cluster.directory}/password",
              f"--clients={clients}", f"--duration={seconds + self.SPARE_SECONDS}s", f"--faults={faults}", f"--table-prefix={prefix}",
-             f"--result-file={self.result}",
+             f"--result-file={self.result}", f"--workload={workload}",
              *([f"--tls-ca={cluster.directory}/tls/clients/ca.crt"] if cluster.state.get("tls") else [])], stdout=self.log, stderr=subprocess.STDOUT)
 
     def output(self):
