@@ -92,8 +92,8 @@ Flags Register(config::Registry& r) {
       .database = r.String({.name = "database", .description = "the database"}, "postgres"),
       .prefix =
           r.String({.name = "table-prefix", .description = "begins the tables' names"}, "bank", 40),
-      .workload =
-          r.Enum({.name = "workload", .description = "what the clients do"}, "Bank", WorkloadTypes()),
+      .workload = r.Enum({.name = "workload", .description = "what the clients do"}, "Bank",
+                         WorkloadTypes()),
       .faults = r.String(
           {.name = "faults", .description = "planned faults for the report, as 20s:name,50s:name"},
           ""),

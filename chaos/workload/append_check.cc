@@ -31,7 +31,8 @@ class DependencyGraph {
     edges_[nodes_[earlier]].push_back(nodes_[later]);
   }
 
-  // A chain of the moments of acknowledgement gives the order in time with a linear number of edges.
+  // A chain of the moments of acknowledgement gives the order in time with a linear number of
+  // edges.
   void AddRealTimeOrder() {
     std::map<uint64_t, size_t> moments;
     for (size_t node = 0; node < txns_.size(); node++) {
@@ -100,7 +101,8 @@ std::unordered_map<int64_t, size_t> CheckLists(WorkloadRun& run,
     std::set<int64_t> seen;
     for (size_t i = 0; i < list.size(); i++) {
       const AppendTxn* txn = graph.Find(list[i]);
-      if (txn == nullptr || std::count(txn->appended_to.begin(), txn->appended_to.end(), key) == 0) {
+      if (txn == nullptr ||
+          std::count(txn->appended_to.begin(), txn->appended_to.end(), key) == 0) {
         run.Anomaly(TxnName(list[i]) + " is in list " + std::to_string(key) +
                     ", but its client was told that it was not done");
       } else if (!seen.insert(list[i]).second) {

@@ -80,8 +80,9 @@ class BankWorkload : public CheckedWorkload {
     // Chosen before the statement is sent, so it must be visible to it, on whichever writer.
     const int64_t id = run_.history.AnyAcknowledged(random.U64());
     if (id == 0) return {};
-    Answer found = connection.Execute("SELECT count(*) FROM " + transfers_ + " WHERE id = $1::bigint",
-                                      {std::to_string(id)}, timeout);
+    Answer found =
+        connection.Execute("SELECT count(*) FROM " + transfers_ + " WHERE id = $1::bigint",
+                           {std::to_string(id)}, timeout);
     if (!found.ok) return found;
     if (FirstNumber(found) != 1) {
       run_.Anomaly("transfer " + std::to_string(id) +

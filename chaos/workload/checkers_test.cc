@@ -26,12 +26,14 @@ Counts CountsOf(const Check& check) {
 
 TEST(CounterChecker, FindsLostAndRepeatedIncrements) {
   const auto check = [](const CounterHistory& history, int64_t value) {
-    return CountsOf([&](auto& run, auto* report) { CheckCounter(run, "c", history, value, report); });
+    return CountsOf(
+        [&](auto& run, auto* report) { CheckCounter(run, "c", history, value, report); });
   };
   EXPECT_EQ(check({{1, 3}, 2}, 3), Counts(0, 0, 0));
   EXPECT_EQ(check({{1, 3}, 2}, 4), Counts(0, 0, 0));
   EXPECT_EQ(check({{1, 2, 3}, 0}, 2), Counts(1, 0, 0));
-  EXPECT_EQ(check({{1, 2, 2}, 1}, 3), Counts(1, 0, 0)) << "one in doubt must not hide a lost update";
+  EXPECT_EQ(check({{1, 2, 2}, 1}, 3), Counts(1, 0, 0))
+      << "one in doubt must not hide a lost update";
   EXPECT_EQ(check({{1, 3}, 0}, 3), Counts(0, 1, 0)) << "a blind retry";
 }
 
@@ -72,16 +74,17 @@ TEST(AppendChecker, FindsLostRepeatedAndRefusedAppends) {
 
 TEST(AppendChecker, FindsCycles) {
   const std::map<int64_t, List> lists = {{10, {1}}, {11, {2}}};
-  EXPECT_EQ(Appends({{1, kYes, 1, 3, {10}, {ReadOf(11, {})}}, {2, kYes, 2, 4, {11}, {ReadOf(10, {})}}},
-                    lists),
-            Counts(0, 0, 1))
+  EXPECT_EQ(
+      Appends({{1, kYes, 1, 3, {10}, {ReadOf(11, {})}}, {2, kYes, 2, 4, {11}, {ReadOf(10, {})}}},
+              lists),
+      Counts(0, 0, 1))
       << "write skew";
   EXPECT_EQ(Appends({{1, kYes, 1, 2, {10}}, {2, kYes, 3, 4, {11}, {ReadOf(10, {})}}}, lists),
             Counts(0, 0, 1))
       << "a stale read";
-  EXPECT_EQ(Appends({{1, kYes, 1, 3, {10, 11}}, {2, kYes, 2, 4, {10, 11}}},
-                    {{10, {1, 2}}, {11, {2, 1}}}),
-            Counts(0, 0, 1))
+  EXPECT_EQ(
+      Appends({{1, kYes, 1, 3, {10, 11}}, {2, kYes, 2, 4, {10, 11}}}, {{10, {1, 2}}, {11, {2, 1}}}),
+      Counts(0, 0, 1))
       << "a write cycle";
 }
 

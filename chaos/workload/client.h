@@ -4,8 +4,8 @@
 #include <atomic>
 #include <memory>
 
-#include "chaos/workload/workload.h"
 #include "chaos/workload/history.h"
+#include "chaos/workload/workload.h"
 #include "common/env/random.h"
 
 namespace borealis::chaos {

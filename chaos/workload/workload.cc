@@ -56,7 +56,8 @@ void RunReader(WorkloadRun& run, CheckedWorkload& workload, size_t writer) {
 }
 
 // Returns when the load ended.
-env::MonotonicTime RunLoad(WorkloadRun& run, CheckedWorkload& workload, env::MonotonicTime start, const WorkloadEvents& events) {
+env::MonotonicTime RunLoad(WorkloadRun& run, CheckedWorkload& workload, env::MonotonicTime start,
+                           const WorkloadEvents& events) {
   const env::MonotonicTime last = start + run.options.duration;
   std::vector<env::Thread> threads;
   for (int client = 0; client < run.options.clients; client++) {
@@ -78,7 +79,8 @@ env::MonotonicTime RunLoad(WorkloadRun& run, CheckedWorkload& workload, env::Mon
   return end;
 }
 
-void ReportGaps(const WorkloadRun& run, env::MonotonicTime end, env::Duration ran, WorkloadReport* report) {
+void ReportGaps(const WorkloadRun& run, env::MonotonicTime end, env::Duration ran,
+                WorkloadReport* report) {
   report->write_gap_max = run.gaps.Max(end);
   report->write_gap_p99 = run.gaps.P99OverSeconds(end);
   report->longest_gaps = run.gaps.Longest(end, 10);
@@ -123,7 +125,8 @@ std::string WorkloadReport::ToJson() const {
   }
   // Kubernetes keeps only 4096 bytes of a container's termination message.
   for (const char* list : {"gaps", "findings"}) {
-    while (json.dump().size() > 4000 && !json[list].empty()) json[list].erase(json[list].size() - 1);
+    while (json.dump().size() > 4000 && !json[list].empty())
+      json[list].erase(json[list].size() - 1);
   }
   return json.dump();
 }

@@ -23,7 +23,7 @@ struct WorkloadOptions {
   std::vector<Target> targets;
   Credentials credentials;
   std::string prefix = "bank";  // of the tables, which are dropped and created anew
-  bool drop_tables = false;  // Drops them at the end, unless the checks found something.
+  bool drop_tables = false;     // Drops them at the end, unless the checks found something.
   int clients = 16;
   int accounts = 1000;
   env::Duration duration = std::chrono::seconds(60);

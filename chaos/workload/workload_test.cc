@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "chaos/workload/gaps.h"
 #include "chaos/workload/bank.h"
+#include "chaos/workload/gaps.h"
 
 namespace borealis::chaos {
 namespace {

@@ -38,21 +38,22 @@ constexpr env::Duration kTimeout = std::chrono::seconds(5);
 std::shared_ptr<tls::Credentials> credentials;  // set once by main()
 
 int Usage() {
-  std::fprintf(stderr,
-               "usage: borealis-ctl status member|writer HOST:PORT\n"
-               "       borealis-ctl drain HOST:PORT MILLISECONDS\n"
-               "       borealis-ctl pause member|writer HOST:PORT MILLISECONDS\n"
-               "       borealis-ctl crash member|writer HOST:PORT\n"
-               "       borealis-ctl fault HOST:PORT cut-link|slow-link|slow-disk|fail-disk|full-disk|"
-               "power-loss [duration-ms=N] [delay-ms=N] [peer=IP[:PORT]]...\n"
-               "       borealis-ctl transfer HOST:PORT [MEMBER]\n"
-               "       borealis-ctl scrub HOST:PORT\n"
-               "       borealis-ctl members HOST:PORT [add=ID=HOST:PORT[@ZONE]] [promote=ID] "
-               "[remove=ID]...\n"
-               "       borealis-ctl configure HOST:PORT [NAME=VALUE]...\n"
-               "       each of these with --tls-dir=DIR for TLS\n"
-               "%s",
-               ctl::kCertsUsage);
+  std::fprintf(
+      stderr,
+      "usage: borealis-ctl status member|writer HOST:PORT\n"
+      "       borealis-ctl drain HOST:PORT MILLISECONDS\n"
+      "       borealis-ctl pause member|writer HOST:PORT MILLISECONDS\n"
+      "       borealis-ctl crash member|writer HOST:PORT\n"
+      "       borealis-ctl fault HOST:PORT cut-link|slow-link|slow-disk|fail-disk|full-disk|"
+      "power-loss [duration-ms=N] [delay-ms=N] [peer=IP[:PORT]]...\n"
+      "       borealis-ctl transfer HOST:PORT [MEMBER]\n"
+      "       borealis-ctl scrub HOST:PORT\n"
+      "       borealis-ctl members HOST:PORT [add=ID=HOST:PORT[@ZONE]] [promote=ID] "
+      "[remove=ID]...\n"
+      "       borealis-ctl configure HOST:PORT [NAME=VALUE]...\n"
+      "       each of these with --tls-dir=DIR for TLS\n"
+      "%s",
+      ctl::kCertsUsage);
   return 2;
 }
 
