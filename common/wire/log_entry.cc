@@ -1,7 +1,11 @@
 #include "common/wire/log_entry.h"
 
+#include "common/wire/level.h"
+
 namespace borealis::wire {
 namespace {
+
+constexpr std::string_view kUnknownTypeName = "unknown";
 
 Status Bad(EntryType type) {
   return Corruption("log entry " + std::string(EntryTypeName(type)) + ": malformed body");
@@ -46,14 +50,20 @@ std::string_view EntryTypeName(EntryType type) {
     case EntryType::kLevel:
       return "level";
   }
-  return "unknown";
+  return kUnknownTypeName;
+}
+
+uint32_t LevelOf(EntryType type) {
+  return type <= EntryType::kLevel ? kLevel1 : kLevel2;
 }
 
 Result<EntryView> ParseEntry(ByteView payload) {
   if (payload.size() < kEntryHeaderBytes) return Corruption("log entry: shorter than its header");
   const auto type = static_cast<uint8_t>(payload[0]);
   const auto format = static_cast<uint8_t>(payload[1]);
-  if (type < 1 || type > 12) return Unsupported("log entry: unknown type " + std::to_string(type));
+  if (EntryTypeName(static_cast<EntryType>(type)) == kUnknownTypeName) {
+    return Unsupported("log entry: unknown type " + std::to_string(type));
+  }
   if (format > kEntryFormat) {
     return Unsupported("log entry: format " + std::to_string(format) + " is newer than " +
                        std::to_string(kEntryFormat));

@@ -38,6 +38,8 @@ enum class EntryType : uint8_t {
 };
 
 std::string_view EntryTypeName(EntryType type);
+// Returns the level from which the log may contain entries of this type.
+uint32_t LevelOf(EntryType type);
 
 struct EntryView {
   EntryType type = EntryType::kNoop;

@@ -260,7 +260,8 @@ Bytes EncodeAllocateIncarnation(const AllocateIncarnation& request) {
   Bytes out;
   PutU64(&out, request.nonce);
   PutString(&out, request.writer_name);
-  if (request.rank != 0) PutU64(&out, request.rank);
+  if (request.rank != 0 || request.level > kLevel1) PutU64(&out, request.rank);
+  if (request.level > kLevel1) PutU32(&out, request.level);
   return out;
 }
 
@@ -271,7 +272,10 @@ Result<AllocateIncarnation> DecodeAllocateIncarnation(ByteView payload) {
   request.writer_name = r.String();
   const bool ranked = r.left() > 0;
   if (ranked) request.rank = r.U64();
-  if (!r.done() || (ranked && request.rank == 0)) return Bad("allocate_incarnation");
+  const bool names_level = r.left() > 0;
+  request.level = names_level ? r.U32() : kLevel1;
+  const bool shortest = names_level ? request.level > kLevel1 : ranked == (request.rank != 0);
+  if (!r.done() || !shortest) return Bad("allocate_incarnation");
   return request;
 }
 

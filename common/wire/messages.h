@@ -180,6 +180,7 @@ struct AllocateIncarnation {
   uint64_t nonce = 0;
   ByteView writer_name;
   uint64_t rank = 0;  // as of an IncarnationEntry; kError with kAlreadyExists: another has the name
+  uint32_t level = kLevelMax;  // the highest that the writer knows
 };
 Bytes EncodeAllocateIncarnation(const AllocateIncarnation& request);
 Result<AllocateIncarnation> DecodeAllocateIncarnation(ByteView payload);

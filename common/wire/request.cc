@@ -41,16 +41,27 @@ Status Bad(std::string_view what) {
 }
 
 // Checks what a record says by itself, before any key is looked at.
-Status CheckRecord(const char* p) {
+// The level from which a request may contain each op; 0 for one that is reserved.
+constexpr uint32_t kLevelOfOp[] = {
+    kLevel1,  // kNone
+    kLevel1,  // kPut
+    kLevel1,  // kDelete
+    0,        // kDelta
+    0,        // kMessage
+};
+
+Status CheckRecord(const char* p, uint32_t level) {
   const Record r = ReadRecord(p);
   const auto shape = static_cast<uint8_t>(p[0]);
   const auto kind = static_cast<uint8_t>(p[1]);
   const auto op = static_cast<uint8_t>(p[2]);
   if (shape > 1) return Bad("unknown access shape");
   if (kind < 1 || kind > 6) return Bad("unknown access kind");
-  if (op > 4) return Bad("unknown op");
+  if (op >= std::size(kLevelOfOp)) return Bad("unknown op");
   if (p[3] != 0) return Bad("reserved byte of an access is set");
-  if (op > 2) return Unsupported("commit request: op " + std::to_string(op) + " is reserved");
+  if (kLevelOfOp[op] == 0 || kLevelOfOp[op] > level) {
+    return Unsupported("commit request: op " + std::to_string(op) + " is reserved");
+  }
   if (r.key_len < kIndexPrefixBytes || r.key_len > kKeyBytesMax) return Bad("key length");
   if (r.value_len != 0 && r.op != Op::kPut) return Bad("value without put");
   if (r.shape == AccessShape::kPoint) {
@@ -168,7 +179,7 @@ Bytes RequestBuilder::Finish(const TxnId& txn, uint64_t acked_watermark) const {
   return out;
 }
 
-Result<RequestView> RequestView::Parse(ByteView bytes) {
+Result<RequestView> RequestView::Parse(ByteView bytes, uint32_t level) {
   if (bytes.size() < kRequestHeaderBytes) return Bad("shorter than its header");
   if (bytes.size() > kRequestBytesMax) return Bad("longer than the maximum");
   const char* p = bytes.data();
@@ -199,7 +210,7 @@ Result<RequestView> RequestView::Parse(ByteView bytes) {
   uint64_t values = 0;
   for (uint32_t i = 0; i < view.count_; ++i) {
     const char* record = p + view.records_at() + size_t{i} * kAccessRecordBytes;
-    RETURN_IF_ERROR(CheckRecord(record));
+    RETURN_IF_ERROR(CheckRecord(record, level));
     const Record r = ReadRecord(record);
     if (view.part_.part == Part::kChunk && r.kind == AccessKind::kRead) {
       return Bad("a read in a chunk");

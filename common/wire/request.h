@@ -35,6 +35,7 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/wire/keys.h"
+#include "common/wire/level.h"
 
 namespace borealis::wire {
 
@@ -132,8 +133,9 @@ class RequestView {
   // Checks everything: format, reserved bytes, every length against the total, kinds, ops, key
   // lengths and prefixes, ranges (start < end, kRead only, one index), no READ in a chunk.
   // kUnsupported for a newer format or a reserved op, else kCorruption. `bytes` must be exactly one
-  // request.
-  static Result<RequestView> Parse(ByteView bytes);
+  // request. The state machine passes the level in force: what a later level introduced must be
+  // refused exactly as a program of that level refuses it.
+  static Result<RequestView> Parse(ByteView bytes, uint32_t level = kLevelMax);
 
   TxnId txn_id() const { return txn_; }
   const PartOf& part() const { return part_; }

@@ -247,7 +247,7 @@ TEST(LogEntry, GoldenBytesAndRoundTrips) {
 }
 
 TEST(LogEntry, NewerThingsAreUnsupportedNotSkipped) {
-  EXPECT_EQ(ParseEntry(Bytes("\x0d\x01\0\0", 4)).code(), Code::kUnsupported);
+  EXPECT_EQ(ParseEntry(Bytes("\x7f\x01\0\0", 4)).code(), Code::kUnsupported);
   EXPECT_EQ(ParseEntry(Bytes("\x01\x02\0\0", 4)).code(), Code::kUnsupported);
   EXPECT_EQ(ParseEntry(Bytes("\x01\x01\x01\0", 4)).code(), Code::kCorruption);
   EXPECT_EQ(ParseEntry("\x01").code(), Code::kCorruption);
@@ -296,6 +296,10 @@ TEST(Messages, RoundTrips) {
   EXPECT_EQ(DecodeAllocateIncarnation(EncodeAllocateIncarnation({8, "w"}))->writer_name, "w");
   EXPECT_EQ(DecodeAllocateIncarnation(EncodeAllocateIncarnation({8, "w"}))->rank, 0u);
   EXPECT_EQ(DecodeAllocateIncarnation(EncodeAllocateIncarnation({8, "w", 3}))->rank, 3u);
+  for (const uint32_t level : {kLevel1, kLevel2}) {
+    EXPECT_EQ(DecodeAllocateIncarnation(EncodeAllocateIncarnation({8, "w", 0, level}))->level,
+              level);
+  }
   EXPECT_EQ(*DecodeIncarnationId(EncodeIncarnationId(Incarnation(4))), Incarnation(4));
   const auto resolve = DecodeResolveTxn(EncodeResolveTxn({Incarnation(1), 2}, true));
   EXPECT_EQ(resolve->txn, (TxnId{Incarnation(1), 2}));

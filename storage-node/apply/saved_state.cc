@@ -11,71 +11,73 @@ namespace borealis::apply {
 namespace {
 
 constexpr ByteView kMagic("BRLSTATE", 8);
-constexpr uint16_t kFormat = 1;
+constexpr uint16_t kFormatLevel1 = 1;
+constexpr uint16_t kFormatLevel2 = 2;
 constexpr size_t kHeaderBytes = 28;
 constexpr size_t kSectionHeaderBytes = 16;
 
+// Sections are stored in the order of their tags. Those up to kLocks are always present.
 enum Section : uint32_t {
   kMachine = 1,
   kTables = 2,
   kWindow = 3,
   kVerdicts = 4,
   kLocks = 5,
-  kLarge = 6
+  kLarge = 6,  // the last one that format 1 may have
 };
-// The last is there only once there was a large transaction.
-constexpr uint32_t kSections = 5;
-constexpr uint32_t kSectionsMax = 6;
+constexpr uint32_t kRequiredSections = 5;
 
-// Reserves a section's header; EndSection fills it in.
-size_t BeginSection(Bytes* out) {
-  out->append(kSectionHeaderBytes, '\0');
-  return out->size();
-}
+// Builds a saved state from sections that are added in the order of their tags.
+class SectionWriter {
+ public:
+  void Add(Section tag, const std::function<void(Bytes*)>& save) {
+    out_.append(kSectionHeaderBytes, '\0');
+    const size_t start = out_.size();
+    save(&out_);
+    const ByteView payload = ByteView(out_).substr(start);
+    char* header = out_.data() + start - kSectionHeaderBytes;
+    SetU32(header, tag);
+    SetU32(header + 4, Crc32c(payload));
+    SetU64(header + 8, payload.size());
+    ++sections_;
+  }
 
-void EndSection(Bytes* out, size_t start, Section tag) {
-  const ByteView payload = ByteView(*out).substr(start);
-  char* header = out->data() + start - kSectionHeaderBytes;
-  SetU32(header, tag);
-  SetU32(header + 4, Crc32c(payload));
-  SetU64(header + 8, payload.size());
-}
+  Bytes Finish(uint16_t format, LogIndex index) {
+    Bytes header(kMagic);
+    PutU16(&header, format);
+    PutU16(&header, 0);
+    PutU32(&header, sections_);
+    PutU64(&header, index.value());
+    PutU32(&header, Crc32c(header));
+    out_.replace(0, kHeaderBytes, header);
+    return std::move(out_);
+  }
+
+ private:
+  Bytes out_ = Bytes(kHeaderBytes, '\0');
+  uint32_t sections_ = 0;
+};
 
 }  // namespace
 
 Bytes StateMachine::Save() const {
   BOREALIS_CHECK(window_ != nullptr);
-  Bytes out(kMagic);
-  PutU16(&out, kFormat);
-  PutU16(&out, 0);
-  PutU32(&out, large_.unused() ? kSections : kSectionsMax);
-  PutU64(&out, index_.value());
-  PutU32(&out, Crc32c(out));
-
-  size_t start = BeginSection(&out);
-  PutU64(&out, index_.value());
-  PutU64(&out, version().value());
-  PutU64(&out, horizon_.value());
-  PutU64(&out, hash_.value());
-  PutU32(&out, level_);
-  EndSection(&out, start, kMachine);
-  start = BeginSection(&out);
-  certifier_.SaveTables(&out);
-  EndSection(&out, start, kTables);
-  start = BeginSection(&out);
-  window_->Save(&out);
-  EndSection(&out, start, kWindow);
-  start = BeginSection(&out);
-  table_.Save(&out);
-  EndSection(&out, start, kVerdicts);
-  start = BeginSection(&out);
-  locks_.Save(&out);
-  EndSection(&out, start, kLocks);
-  if (large_.unused()) return out;
-  start = BeginSection(&out);
-  large_.Save(&out);
-  EndSection(&out, start, kLarge);
-  return out;
+  SectionWriter state;
+  state.Add(kMachine, [&](Bytes* out) {
+    PutU64(out, index_.value());
+    PutU64(out, version().value());
+    PutU64(out, horizon_.value());
+    PutU64(out, hash_.value());
+    PutU32(out, level_);
+  });
+  state.Add(kTables, [&](Bytes* out) { certifier_.SaveTables(out); });
+  state.Add(kWindow, [&](Bytes* out) { window_->Save(out); });
+  state.Add(kVerdicts, [&](Bytes* out) { table_.Save(out); });
+  state.Add(kLocks, [&](Bytes* out) { locks_.Save(out); });
+  if (!large_.unused()) state.Add(kLarge, [&](Bytes* out) { large_.Save(out); });
+  // Until the level rises, release 0.1 must be able to read the file.
+  if (level_ == wire::kLevel1) return state.Finish(kFormatLevel1, index_);
+  return state.Finish(kFormatLevel2, index_);
 }
 
 namespace {
@@ -87,24 +89,28 @@ Result<LogIndex> ReadSections(ByteView bytes,
     return Corruption("saved state: not one");
   }
   ByteReader in(bytes.substr(8));
-  if (const uint16_t format = in.U16(); format != kFormat) {
+  const uint16_t format = in.U16();
+  if (format != kFormatLevel1 && format != kFormatLevel2) {
     return Unsupported("saved state: format " + std::to_string(format) +
                        " is not known to this program");
   }
   const uint16_t zero = in.U16();
   const uint32_t sections = in.U32();
   const LogIndex index(in.U64());
-  if (in.U32() != Crc32c(bytes.substr(0, kHeaderBytes - 4)) || zero != 0 || sections < kSections ||
-      sections > kSectionsMax) {
+  if (in.U32() != Crc32c(bytes.substr(0, kHeaderBytes - 4)) || zero != 0 ||
+      sections < kRequiredSections || (format == kFormatLevel1 && sections > kLarge)) {
     return Corruption("saved state: the header is damaged");
   }
-  for (uint32_t expected = 1; expected <= sections; ++expected) {
+  uint32_t previous = 0;
+  for (uint32_t n = 1; n <= sections; ++n) {
     const uint32_t tag = in.U32();
     const uint32_t crc = in.U32();
     const ByteView payload = in.Take(in.U64());
-    if (!in.ok() || tag != expected || crc != Crc32c(payload)) {
-      return Corruption("saved state: section " + std::to_string(expected) + " is damaged");
+    const bool dense = format == kFormatLevel1 || n <= kRequiredSections;
+    if (!in.ok() || (dense ? tag != n : tag <= previous) || crc != Crc32c(payload)) {
+      return Corruption("saved state: section " + std::to_string(n) + " is damaged");
     }
+    previous = tag;
     RETURN_IF_ERROR(each(tag, payload));
   }
   if (!in.done()) return Corruption("saved state: damaged");
@@ -139,6 +145,7 @@ Status StateMachine::LoadSection(uint32_t tag, ByteView bytes) {
     if (certifier_.version() == version) return Status::Ok();
     return Corruption("saved state: the window does not lead to its version");
   }
+  if (tag != kMachine) return Corruption("saved state: unknown section " + std::to_string(tag));
   ByteReader in(bytes);
   index_ = LogIndex(in.U64());
   loaded_version_ = Version(in.U64());

@@ -109,6 +109,10 @@ Status StateMachine::Dispatch(ByteView payload, StoredReader* stored, CertifiedE
                               Decided* decided) {
   if (payload.empty()) return Status::Ok();
   ASSIGN_OR_RETURN(const wire::EntryView view, wire::ParseEntry(payload));
+  if (wire::LevelOf(view.type) > level_) {
+    return Unsupported("entry type " + std::string(wire::EntryTypeName(view.type)) +
+                       " is not allowed at level " + std::to_string(level_));
+  }
   switch (view.type) {
     case wire::EntryType::kNoop:
       return Status::Ok();
@@ -177,7 +181,7 @@ Status StateMachine::Commit(ByteView body, StoredReader* stored, CertifiedEntry*
 }
 
 void StateMachine::Prefetch(ByteView request) {
-  const auto parsed = wire::RequestView::Parse(request);
+  const auto parsed = wire::RequestView::Parse(request, level_);
   if (!parsed.ok()) return;
   LoadAccesses(*parsed, &next_accesses_);
   certifier_.Prefetch(next_accesses_);
@@ -185,7 +189,7 @@ void StateMachine::Prefetch(ByteView request) {
 
 Status StateMachine::One(ByteView request, StoredReader* stored, CertifiedEntry* entry,
                          Decided* decided) {
-  const auto parsed = wire::RequestView::Parse(request);
+  const auto parsed = wire::RequestView::Parse(request, level_);
   Verdict verdict;
   if (!parsed.ok() || parsed->txn_id().sequence == 0) {
     // The same bytes fail everywhere; the sender gets its id back as far as it can be read.

@@ -23,7 +23,7 @@
 namespace borealis::apply {
 
 // Levels of behaviour that this program knows (Level entries). An entry above stops the process.
-inline constexpr uint32_t kLevelMax = 1;
+inline constexpr uint32_t kLevelMax = wire::kLevelMax;
 
 struct AcceptedRequest {
   Version version;

@@ -297,7 +297,7 @@ TEST(StateMachineTest, StopsAtWhatItDoesNotKnow) {
   EXPECT_EQ(decide(""), Code::kOk);
   EXPECT_EQ(decide(wire::EncodeNoop()), Code::kOk);
   EXPECT_EQ(decide(wire::EncodeLevel(1)), Code::kOk);
-  EXPECT_EQ(decide(wire::EncodeLevel(2)), Code::kUnsupported);
+  EXPECT_EQ(decide(wire::EncodeLevel(kLevelMax + 1)), Code::kUnsupported);
   EXPECT_EQ(decide(wire::EncodeConfig({})), Code::kUnsupported);
   EXPECT_EQ(decide(wire::EncodeCommitChunk({})), Code::kUnsupported);
   EXPECT_EQ(decide(wire::EncodeCommitFinal({})), Code::kUnsupported);

@@ -149,6 +149,11 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                           "A new member with a new id: waits until the leader adds it to the group "
                           "(borealis-ctl members). Counts at the first start only."),
                     false);
+  auto hold_level = registry.Bool(
+      Named("hold-level",
+            "Keeps an upgrade reversible: the level of an existing cluster rises only by "
+            "borealis-ctl raise-level."),
+      false);
   auto chaos = registry.Bool(Named("chaos-enabled", "Answers fault hooks. For tests only."), false);
   auto tick = registry.Time(Named("tick", "Unit of Raft's time."), milliseconds(50),
                             milliseconds(5), milliseconds(1000));
@@ -205,6 +210,8 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   AddPeers(peer_flags, &options);
   AddPeers(SplitList(*peers), &options);
   options.join = *join;
+  options.level_base = wire::kLevelMax;
+  options.hold_level = *hold_level;
   options.leader_zones = SplitList(*leader_zones);
   CheckGroup(options);
   if (*heartbeat >= *election) Refuse("--heartbeat-ticks must be below --election-ticks");

@@ -401,6 +401,7 @@ void Replica::OnCommitted(const raft::Entry& entry) {
 void Replica::Publish(const raft::Entry& entry, const apply::Decided& decided) {
   if (is_leader() && entry.term == soft_.term && !std::exchange(own_term_certified_, true)) {
     ProposeLimits();
+    FollowLevel();
   }
   metrics_.entries->Add();
   if (!decided.verdicts.empty()) metrics_.batch_requests->Record(decided.verdicts.size());
@@ -511,6 +512,7 @@ ReplicaStatus Replica::status() const {
   out.certified = machine_->version();
   out.certified_index = machine_->index();
   out.verdict_hash = machine_->verdict_hash();
+  out.level = machine_->level();
   out.applied = store_->applied().version;
   out.boot_number = log_->recovered().boot_number % raft::kBootsOfDisk;
   // A follower forgets a leader that it has not heard of for an election timeout.

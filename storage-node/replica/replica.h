@@ -74,6 +74,9 @@ struct Options {
   uint64_t window_keys = certifier::Options().window_keys_max;
   uint32_t bucket_bits = certifier::Options().bucket_bits;  // equal on all members, for good
   uint32_t level_max = apply::kLevelMax;  // another stands for a program of another version
+  // A new cluster begins at this level, and writers that know it wait until it is in force.
+  uint32_t level_base = wire::kLevel1;
+  bool hold_level = false;  // the level of an existing cluster rises only by RaiseLevel
   size_t block_cache_bytes = 128u << 20;
   size_t write_buffer_bytes = 32u << 20;
   size_t log_segment_bytes = 32u << 20;  // at most; an eighth of log_bytes_max where that is less
@@ -121,6 +124,7 @@ struct ReplicaStatus {
   Version applied;
   LogIndex certified_index;
   uint64_t verdict_hash = 0;
+  uint32_t level = wire::kLevel1;
   uint64_t boot_number = 0;                         // how often it was started on this disk
   std::map<MemberId, env::Duration> since_contact;  // peers that were heard of
   // Is in the group, has its log but for the last entries, hears a leader and has a way to it (or
@@ -180,12 +184,20 @@ class Replica {
   // said that it knows the level in force.
   Result<LogIndex> ChangeMembers(const raft::ConfigChange& change);
 
+  // Raises the state machine's level, which cannot be undone; `done` runs once it is in force.
+  // kNotLeader, kInvalidArgument (this program does not know it), kUnavailable (a member has not
+  // reported that it knows it), kOutcomeUnknown.
+  void RaiseLevel(uint32_t level, std::function<void(Status)> done);
+  // Returns the level in force, as of the last entry decided here.
+  uint32_t level() const { return machine_->level(); }
+
   // A frame kSnapshotOpen or kSnapshotRead of member `from`. `reply` gets the answer's payload.
   void OnSnapshotRequest(MemberId from, wire::FrameType type, ByteView payload,
                          const SnapshotSource::Reply& reply);
 
   // kNotLeader (leader() may name it), kOutcomeUnknown: ask again, both are idempotent.
-  // kAlreadyExists: a process of higher rank has that name.
+  // kAlreadyExists: a process of higher rank has that name. kUnsupported: the writer does not
+  // fit the level in force.
   void Allocate(const wire::AllocateIncarnation& request,
                 std::function<void(Result<Incarnation>)> done);
   void Fence(Incarnation incarnation, std::function<void(Status)> done);
@@ -304,7 +316,12 @@ class Replica {
   Status Switch(const wire::SnapshotManifest& manifest);
   mvcc::Options StoreOptions() const;
   void ProposeLimits();
-  void ProposeLevel(uint32_t level);
+  // replica_levels.cc
+  void FollowLevel();
+  void ProposeLevel(uint32_t level, std::function<void(Status)> done);
+  Status CheckAllKnow(uint32_t level) const;
+  Status CheckWriterLevel(uint32_t writer_level) const;
+  // end of replica_levels.cc
   void ProposeOther(Bytes payload, Proposals::OtherDone done);
   void Fatal(const Status& status);
 
@@ -339,8 +356,8 @@ class Replica {
   Health health_;
   LeaderZones leader_zones_;
   Levels levels_;
-  bool level_proposed_ = false;  // an entry of it is under way
-  uint64_t syncs_seen_ = 0;      // by TickHealth, and what they took
+  int level_entries_ = 0;    // proposed and not yet decided
+  uint64_t syncs_seen_ = 0;  // by TickHealth, and what they took
   uint64_t sync_us_seen_ = 0;
   bool horizon_proposed_ = false;  // an entry of it is under way
   raft::SoftState soft_;

@@ -109,14 +109,6 @@ void Replica::ProposeLimits() {
   });
 }
 
-void Replica::ProposeLevel(uint32_t level) {
-  if (level <= machine_->level() || std::exchange(level_proposed_, true)) return;
-  ProposeOther(wire::EncodeLevel(level), [this, level](const Result<apply::Decided>& decided) {
-    level_proposed_ = false;
-    if (decided.ok()) env_.logger.Info("the state machine's level was raised", {{"to", level}});
-  });
-}
-
 void Replica::ProposeOther(Bytes payload, Proposals::OtherDone done) {
   proposals_.QueueOther(std::move(payload), std::move(done));
   SchedulePump();
@@ -124,6 +116,7 @@ void Replica::ProposeOther(Bytes payload, Proposals::OtherDone done) {
 
 void Replica::Allocate(const wire::AllocateIncarnation& request,
                        std::function<void(Result<Incarnation>)> done) {
+  if (const Status fits = CheckWriterLevel(request.level); !fits.ok()) return done(fits);
   wire::IncarnationEntry entry;
   entry.nonce = request.nonce;
   entry.writer_name = request.writer_name;

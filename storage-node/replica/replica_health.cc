@@ -29,8 +29,7 @@ void Replica::TickHealth() {
     report.level_max = options_.level_max;
     links_->SendFrame(voter, wire::FrameType::kHealth, 0, wire::EncodeHealth(report));
   }
-  if (is_leader() && own_term_certified_)
-    ProposeLevel(levels_.KnownByAll(status.config.config, now));
+  FollowLevel();
   if (voters.size() < 2) return;
   const bool changing = !status.config.config.outgoing.empty() || status.transfer_target;
   if (!is_leader()) leader_zones_.OnFollows();

@@ -1,6 +1,7 @@
 #include "storage-node/service/admin.h"
 
 #include <algorithm>
+#include <future>
 
 #include "common/env/net.h"
 #include "common/env/process.h"
@@ -13,6 +14,7 @@ namespace {
 
 constexpr char kPrefix[] = "/borealis.v1.StorageAdmin/";
 constexpr env::Duration kSilentAfter = std::chrono::seconds(3);
+constexpr env::Duration kRaiseLevelWait = std::chrono::seconds(2);
 
 std::string Hex(uint64_t value) {
   Bytes bytes;
@@ -83,6 +85,8 @@ v1::StorageStatusResponse Describe(const replica::Replica& replica, const AdminO
   out.set_applied_version(status.applied.value());
   out.set_serving(status.serving);
   out.set_room_wanted_bytes(status.room_wanted);
+  out.set_level(status.level);
+  out.set_level_max(apply::kLevelMax);
   out.set_software_version(options.software_version);
   out.set_boot_number(status.boot_number);
   out.set_verdict_hash(Hex(status.verdict_hash));
@@ -109,6 +113,24 @@ void DescribeScrub(const replica::Scrubber& scrubber, v1::ScrubState* out) {
   out->set_finished_unix_ms(
       static_cast<uint64_t>(status.progress.finished.time_since_epoch().count() / 1000));
   out->set_log_damage(status.log_damage);
+}
+
+Result<v1::RaiseLevelResponse> RaiseLevel(env::Loop& loop, replica::Replica& replica,
+                                          const v1::RaiseLevelRequest& request) {
+  const uint32_t level = request.level() == 0 ? apply::kLevelMax : request.level();
+  // Shared with the callback, which may outlive this call.
+  const auto raised = std::make_shared<std::promise<Status>>();
+  std::future<Status> outcome = raised->get_future();
+  env::RunOnLoop(loop, [&] {
+    replica.RaiseLevel(level, [raised](const Status& status) { raised->set_value(status); });
+  });
+  if (outcome.wait_for(kRaiseLevelWait) != std::future_status::ready) {
+    return Unavailable("the level entry is not committed yet: ask again");
+  }
+  RETURN_IF_ERROR(outcome.get());
+  v1::RaiseLevelResponse response;
+  env::RunOnLoop(loop, [&] { response.set_level(replica.level()); });
+  return response;
 }
 
 }  // namespace
@@ -156,6 +178,10 @@ void RegisterAdmin(rpc::AdminServer& server, env::Loop& loop, replica::Replica& 
         v1::ChangeMembersResponse response;
         response.set_config_index(index->value());
         return response;
+      });
+  server.Handle<v1::RaiseLevelRequest, v1::RaiseLevelResponse>(
+      std::string(kPrefix) + "RaiseLevel", [&loop, &replica](const v1::RaiseLevelRequest& request) {
+        return RaiseLevel(loop, replica, request);
       });
   server.Handle<v1::ScrubRequest, v1::ScrubResponse>(
       std::string(kPrefix) + "Scrub",

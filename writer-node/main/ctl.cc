@@ -8,6 +8,7 @@
 //   borealis-ctl fault   HOST:PORT TYPE ...       (ctl_fault.h)
 //   borealis-ctl transfer HOST:PORT [MEMBER]
 //   borealis-ctl scrub   HOST:PORT    (a member reads and checks all its data; status says how far)
+//   borealis-ctl raise-level HOST:PORT            (asked of the leader; ends an upgrade for good)
 //   borealis-ctl members HOST:PORT CHANGE...      (asked of the leader; all in one change)
 //     add=ID=HOST:PORT[@ZONE]  a new member, started with --join, as learner
 //     promote=ID               a learner that has caught up becomes a voter
@@ -48,6 +49,7 @@ int Usage() {
       "power-loss [duration-ms=N] [delay-ms=N] [peer=IP[:PORT]]...\n"
       "       borealis-ctl transfer HOST:PORT [MEMBER]\n"
       "       borealis-ctl scrub HOST:PORT\n"
+      "       borealis-ctl raise-level HOST:PORT\n"
       "       borealis-ctl members HOST:PORT [add=ID=HOST:PORT[@ZONE]] [promote=ID] "
       "[remove=ID]...\n"
       "       borealis-ctl configure HOST:PORT [NAME=VALUE]...\n"
@@ -179,6 +181,10 @@ int Run(const std::vector<std::string>& args) {
   }
   if (command == "scrub" && args.size() == 2) {
     return Call<v1::ScrubRequest, v1::ScrubResponse>(args[1], "StorageAdmin/Scrub", {});
+  }
+  if (command == "raise-level" && args.size() == 2) {
+    return Call<v1::RaiseLevelRequest, v1::RaiseLevelResponse>(args[1], "StorageAdmin/RaiseLevel",
+                                                               {});
   }
   if (command == "members" && args.size() >= 3) {
     v1::ChangeMembersRequest request;
