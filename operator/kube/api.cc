@@ -40,6 +40,12 @@ BOREALIS_RESOURCE(ClusterOperations, "borealisdb.io", "v1alpha1", "clusteroperat
                   "ClusterOperation")
 #undef BOREALIS_RESOURCE
 
+Result<bool> Serves(Api& api, const std::string& group, const std::string& version) {
+  const Status found = api.Get({group, version, "", "", false}, "", "").status();
+  if (found.ok() || found.code() == Code::kNotFound) return found.ok();
+  return found;
+}
+
 void Stopper::Stop() {
   std::lock_guard lock(mu_);
   if (stopped_.exchange(true)) return;

@@ -4,7 +4,7 @@
 // How HTTP answers become codes (the message holds "HTTP <code> <reason>: <text>"):
 //   404 kNotFound; 409 AlreadyExists kAlreadyExists; 409 otherwise kConflict (read again);
 //   410 and an expired watch kBelowHorizon (list again); 400 and 422 kInvalidArgument;
-//   401 and 403 kUnauthenticated; 429 kResourceExhausted (after the client's own tries);
+//   403 kUnauthenticated; 401 kUnavailable (the credentials, not the object); 429 kResourceExhausted (after the client's own tries);
 //   5xx and a broken connection kUnavailable.
 #pragma once
 
@@ -59,6 +59,10 @@ const Resource& MultiMasterClusters();
 const Resource& ChaosTests();
 const Resource& ClusterOperations();
 
+// Returns whether the API server serves that group and version.
+class Api;
+Result<bool> Serves(Api& api, const std::string& group, const std::string& version);
+
 struct ListResult {
   std::vector<Json> items;  // each with apiVersion and kind
   std::string resource_version;
@@ -112,6 +116,9 @@ class Api {
   virtual Result<ListResult> List(const Resource& resource, const std::string& ns,
                                   const std::string& label_selector) = 0;
   virtual Result<Json> Create(const Resource& resource, const Json& object) = 0;
+  // Asks whether the object would be admitted, and stores nothing. Admission comes before the check
+  // of the name, so kAlreadyExists means yes.
+  virtual Status DryRunCreate(const Resource&, const Json&) { return Status::Ok(); }
   // With the object's resourceVersion as precondition when it has one.
   virtual Result<Json> Replace(const Resource& resource, const Json& object,
                                const std::string& subresource) = 0;
@@ -120,6 +127,11 @@ class Api {
                              const PatchOptions& options) = 0;
   virtual Status Delete(const Resource& resource, const std::string& ns, const std::string& name,
                         const DeleteOptions& options) = 0;
+  // Deletes the pod unless a PodDisruptionBudget forbids it: then kResourceExhausted, at once.
+  virtual Status Evict(const std::string& /*ns*/, const std::string& /*name*/,
+                       const std::string& /*uid*/) {
+    return Unsupported("evictions");
+  }
   // Runs until the server ends the watch (kOk: watch again from the last version), an error, or
   // the stopper (kCancelled). A silent connection ends with kDeadlineExceeded.
   virtual Status Watch(const Resource& resource, const std::string& ns,

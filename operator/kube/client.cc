@@ -10,6 +10,7 @@
 #include <mutex>
 
 #include "common/env/clock.h"
+#include "common/env/random.h"
 
 namespace borealis::kube {
 namespace {
@@ -23,17 +24,37 @@ constexpr size_t kEventBytesMax = 8 << 20;
 constexpr int kPagesMax = 1000;
 constexpr env::Duration kTokenLife{60'000'000};
 constexpr size_t kTokenBytesMax = 64 << 10;
+constexpr size_t kCaBytesMax = 1 << 20;
+constexpr env::Duration kAbandonPoll{100'000};
+constexpr int kWatchRetryAfterMax = 60;
 
 std::string Encode(const std::string& text) {
   return web::uri::encode_data_string(text);
 }
 
+// cpprestsdk hands an IPv6 address to the resolver and the certificate check with its brackets.
+// Without them it takes what follows the last colon for the port, so one must be there.
+std::string WithoutBrackets(std::string server) {
+  const size_t open = server.find('['), close = server.find(']');
+  if (open == std::string::npos || close == std::string::npos || close < open) return server;
+  const bool has_port = server.compare(close + 1, 1, ":") == 0;
+  server.replace(close, 1, has_port ? "" : server.starts_with("https") ? ":443" : ":80");
+  return server.erase(open, 1);
+}
+
+// Drops, while parsing, the largest parts of objects that the operator never reads.
+bool IsWorthKeeping(int /*depth*/, Json::parse_event_t event, Json& parsed) {
+  return event != Json::parse_event_t::key || parsed != "managedFields";
+}
+
 bool UsePem(boost::asio::ssl::context& context, const Config& config) {
   SSL_CTX* ssl = context.native_handle();
-  if (!config.ca_pem.empty()) {
-    context.add_certificate_authority(
-        boost::asio::buffer(config.ca_pem.data(), config.ca_pem.size()));
+  std::string ca = config.ca_pem;
+  if (!config.ca_file.empty()) {
+    const auto file = env::PosixFileSystem().ReadFile(config.ca_file, kCaBytesMax);
+    if (file.ok() && !file->empty()) ca.assign(file->begin(), file->end());
   }
+  if (!ca.empty()) context.add_certificate_authority(boost::asio::buffer(ca.data(), ca.size()));
   if (config.client_cert_pem.empty()) return true;
   context.use_certificate_chain(
       boost::asio::buffer(config.client_cert_pem.data(), config.client_cert_pem.size()));
@@ -64,6 +85,7 @@ Status StatusOf(int code, const std::string& body) {
     case 422:
       return InvalidArgument(text);
     case 401:
+      return Unavailable("the API server does not accept the operator's credentials: " + text);
     case 403:
       return Status(Code::kUnauthenticated, text);
     case 429:
@@ -83,7 +105,7 @@ class Client final : public Api {
   Client(Config config, ClientOptions options)
       : config_(std::move(config)),
         options_(std::move(options)),
-        calls_(config_.server, Settings(options_.call_timeout)) {}
+        calls_(WithoutBrackets(config_.server), Settings(options_.call_timeout)) {}
 
   Result<Json> Get(const Resource& r, const std::string& ns, const std::string& name) override {
     return Call(http::methods::GET, Path(r, ns, name), "", "", r.metadata_only ? Partial() : "");
@@ -104,6 +126,7 @@ class Client final : public Api {
       for (Json& item : items) {
         item["apiVersion"] = r.api_version();
         item["kind"] = r.kind;
+        if (r == Nodes() && item.contains("status")) item["status"].erase("images");
         all.items.push_back(std::move(item));
       }
       all.resource_version = TextAt(body, {"metadata", "resourceVersion"});
@@ -114,8 +137,11 @@ class Client final : public Api {
   }
 
   Result<Json> Create(const Resource& r, const Json& object) override {
-    return Call(http::methods::POST, Path(r, Namespace(object), "") + "?" + Limit(), Text(object),
-                "application/json", "");
+    return Post(r, object, "");
+  }
+
+  Status DryRunCreate(const Resource& r, const Json& object) override {
+    return Post(r, object, "&dryRun=All").status();
   }
 
   Result<Json> Replace(const Resource& r, const Json& object, const std::string& sub) override {
@@ -146,19 +172,30 @@ class Client final : public Api {
         .status();
   }
 
+  Status Evict(const std::string& ns, const std::string& name, const std::string& uid) override {
+    const Json body = {{"apiVersion", "policy/v1"},
+                       {"kind", "Eviction"},
+                       {"metadata", {{"name", name}, {"namespace", ns}}},
+                       {"deleteOptions", {{"preconditions", {{"uid", uid}}}}}};
+    return Call(http::methods::POST, Path(Pods(), ns, name, "eviction") + "?" + Limit(), Text(body),
+                "application/json", "", /*wait_out_429=*/false)
+        .status();
+  }
+
   Status Watch(const Resource& r, const std::string& ns, const std::string& selector,
                const std::string& version, const std::function<void(WatchEvent)>& on_event,
                Stopper& stopper) override {
     std::string path = Path(r, ns, "") +
                        "?watch=1&allowWatchBookmarks=true&resourceVersion=" + Encode(version) +
-                       "&timeoutSeconds=" + std::to_string(options_.watch_seconds);
+                       "&timeoutSeconds=" + std::to_string(WatchSeconds());
     if (!selector.empty()) path += "&labelSelector=" + Encode(selector);
     pplx::cancellation_token_source cancel;
     const uint64_t hook = stopper.OnStop([cancel] { cancel.cancel(); });
     Status status;
+    int retry_after = 0;
     env::MonotonicTime heard = env::SystemClock().Monotonic();
     try {
-      status = Stream(r, path, on_event, cancel.get_token(), &heard);
+      status = Stream(r, path, on_event, cancel.get_token(), &heard, &retry_after);
     } catch (const std::exception& e) {
       // The library says the same of a connection that is silent and of one that breaks. Its clock
       // began with the read, a little before the last event was handled.
@@ -167,10 +204,22 @@ class Client final : public Api {
                       : Unavailable("watch " + r.plural + ": " + e.what());
     }
     stopper.Remove(hook);
+    stopper.WaitFor(std::chrono::seconds(std::min(retry_after, kWatchRetryAfterMax)));
     return stopper.stopped() ? Cancelled("stopped") : status;
   }
 
  private:
+  // A pod may hold a user's template: a misspelled field in it is refused, not dropped.
+  Result<Json> Post(const Resource& r, const Json& object, const std::string& more) {
+    const std::string query = Limit() + more + (r == Pods() ? "&fieldValidation=Strict" : "");
+    return Call(http::methods::POST, Path(r, Namespace(object), "") + "?" + query, Text(object),
+                "application/json", "");
+  }
+  // Random, so that the watches do not all end together.
+  uint64_t WatchSeconds() const {
+    const auto half = static_cast<uint64_t>(options_.watch_seconds + 1) / 2;
+    return half + env::SystemRandom().Uniform(half + 1);
+  }
   // The server gives the call up after it (and takes it for nothing but a bound of its own work).
   std::string Limit() const {
     return "timeout=" + std::to_string(options_.call_timeout.count()) + "s";
@@ -185,6 +234,7 @@ class Client final : public Api {
   http_client_config Settings(std::chrono::seconds timeout) {
     http_client_config settings;
     settings.set_timeout(timeout);
+    if (!config_.proxy_url.empty()) settings.set_proxy(web::web_proxy(web::uri(config_.proxy_url)));
     settings.set_validate_certificates(!config_.insecure_skip_verify);
     settings.set_ssl_context_callback(
         [this](boost::asio::ssl::context& context) { UsePem(context, config_); });
@@ -195,7 +245,7 @@ class Client final : public Api {
                           const std::string& sub = "") {
     std::string path = r.group.empty() ? "/api/" + r.version : "/apis/" + r.group + "/" + r.version;
     if (r.namespaced && !ns.empty()) path += "/namespaces/" + Encode(ns);
-    path += "/" + r.plural;
+    if (!r.plural.empty()) path += "/" + r.plural;
     if (!name.empty()) path += "/" + Encode(name);
     if (!sub.empty()) path += "/" + sub;
     return path;
@@ -216,6 +266,16 @@ class Client final : public Api {
     return token_.empty() ? config_.token : token_;
   }
 
+  // Reads the token file again at once. Returns whether that gave another token.
+  bool RenewToken() {
+    const std::string refused = Token();
+    {
+      std::lock_guard lock(token_mu_);
+      token_read_ -= 2 * kTokenLife;
+    }
+    return Token() != refused;
+  }
+
   http::http_request Request(const http::method& method, const std::string& path,
                              const std::string& body, const std::string& content_type,
                              const std::string& accept) {
@@ -223,6 +283,8 @@ class Client final : public Api {
     request.set_request_uri(web::uri(path));
     request.headers().add("Accept", accept.empty() ? "application/json" : accept);
     request.headers().add("User-Agent", options_.user_agent);
+    // The library checks the certificate against this header.
+    if (!config_.tls_server_name.empty()) request.headers().add("Host", config_.tls_server_name);
     const std::string token = Token();
     if (!token.empty()) request.headers().add("Authorization", "Bearer " + token);
     if (!body.empty()) request.set_body(body, content_type);
@@ -242,6 +304,10 @@ class Client final : public Api {
   static int RetryAfter(const http::http_headers& headers) {
     const auto found = headers.find("Retry-After");
     return found == headers.end() ? 1 : std::clamp(std::atoi(found->second.c_str()), 1, 3600);
+  }
+
+  bool Abandons(const http::method& method) const {
+    return options_.abandon && options_.abandon(method != http::methods::GET);
   }
 
   // One request and its answer, within `time`; then the connection is closed. (The library's own
@@ -272,10 +338,13 @@ class Client final : public Api {
           exchange->changed.notify_all();
         });
     std::unique_lock lock(exchange->mu);
-    if (!exchange->changed.wait_for(lock, time, [&exchange] { return exchange->done; })) {
+    const env::MonotonicTime end = env::SystemClock().Monotonic() + time;
+    while (!exchange->changed.wait_for(lock, kAbandonPoll, [&] { return exchange->done; })) {
+      const bool late = env::SystemClock().Monotonic() >= end;
+      if (!late && !Abandons(request.method())) continue;
       lock.unlock();
       cancel.cancel();
-      return Unavailable("API server: no answer in time");
+      return Unavailable(late ? "API server: no answer in time" : "the call was abandoned");
     }
     if (!exchange->error.empty()) return Unavailable(exchange->error);
     out->code = exchange->code;
@@ -286,7 +355,7 @@ class Client final : public Api {
 
   // 429 is waited out here, as Retry-After says, while it fits into the call's time.
   Result<Json> Call(const http::method& method, const std::string& path, const std::string& body,
-                    const std::string& content_type, const std::string& accept) {
+                    const std::string& content_type, const std::string& accept, bool wait_out_429 = true) {
     const env::MonotonicTime end = env::SystemClock().Monotonic() + options_.call_timeout;
     Status last;
     for (int attempt = 0; attempt < options_.throttled_tries; ++attempt) {
@@ -297,28 +366,32 @@ class Client final : public Api {
       } catch (const std::exception& e) {
         return Unavailable("API server: " + std::string(e.what()));
       }
+      if (answer.code == 401 && attempt == 0 && RenewToken()) continue;
       if (answer.code != 429) {
         if (answer.code >= 300) return StatusOf(answer.code, answer.body);
-        Json parsed = Json::parse(answer.body, nullptr, false);
+        Json parsed = Json::parse(answer.body, IsWorthKeeping, false);
         if (parsed.is_discarded()) return Unavailable("the API server's answer is not JSON");
         return parsed;
       }
       last = StatusOf(answer.code, answer.body);
       const std::chrono::seconds wait(answer.retry_after);
-      if (env::SystemClock().Monotonic() + wait >= end) return last;
+      if (!wait_out_429 || env::SystemClock().Monotonic() + wait >= end) return last;
       Stopper never;
       never.WaitFor(wait);
+      if (Abandons(method)) return last;
     }
     return last;
   }
 
   Status Stream(const Resource& r, const std::string& path,
                 const std::function<void(WatchEvent)>& on_event, pplx::cancellation_token token,
-                env::MonotonicTime* heard) {
-    http_client client(config_.server, Settings(options_.silence_timeout));
+                env::MonotonicTime* heard, int* retry_after) {
+    http_client client(WithoutBrackets(config_.server), Settings(options_.silence_timeout));
     const std::string accept = r.metadata_only ? Partial() : "";
     auto response = client.request(Request(http::methods::GET, path, "", "", accept), token).get();
     if (response.status_code() >= 300) {
+      if (response.status_code() == 401) RenewToken();
+      if (response.status_code() == 429) *retry_after = RetryAfter(response.headers());
       return StatusOf(response.status_code(), response.extract_utf8string(true).get());
     }
     auto body = response.body();

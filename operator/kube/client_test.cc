@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <deque>
+#include <fstream>
 
 #include "common/env/clock.h"
 #include "common/env/thread.h"
@@ -55,16 +56,25 @@ struct Turn {
 // One turn for each request, in order; each connection serves one request. The destructor ends all.
 class ScriptedServer {
  public:
-  explicit ScriptedServer(std::deque<Turn> turns) : turns_(std::move(turns)) {
-    listener_ = socket(AF_INET, SOCK_STREAM, 0);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  explicit ScriptedServer(std::deque<Turn> turns, bool ipv6 = false)
+      : host_(ipv6 ? "[::1]" : "127.0.0.1"), turns_(std::move(turns)) {
+    listener_ = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM, 0);
+    union {
+      sockaddr_in6 v6;
+      sockaddr_in v4;
+    } address{};
+    if (ipv6) {
+      address.v6.sin6_family = AF_INET6;
+      address.v6.sin6_addr = in6addr_loopback;
+    } else {
+      address.v4.sin_family = AF_INET;
+      address.v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    }
     socklen_t size = sizeof address;
     EXPECT_EQ(bind(listener_, reinterpret_cast<sockaddr*>(&address), size), 0);
     EXPECT_EQ(listen(listener_, 16), 0);
     EXPECT_EQ(getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size), 0);
-    port_ = ntohs(address.sin_port);
+    port_ = ntohs(ipv6 ? address.v6.sin6_port : address.v4.sin_port);
     thread_ = env::Thread("server", [this] { Run(); });
   }
   ~ScriptedServer() {
@@ -74,9 +84,8 @@ class ScriptedServer {
     close(listener_);
   }
 
-  std::unique_ptr<Api> Connect(ClientOptions options = {}) {
-    Config config;
-    config.server = "http://127.0.0.1:" + std::to_string(port_);
+  std::unique_ptr<Api> Connect(ClientOptions options = {}, Config config = {}) {
+    config.server = "http://" + host_ + ":" + std::to_string(port_);
     config.token = "secret";
     auto client = MakeClient(std::move(config), std::move(options));
     EXPECT_TRUE(client.ok()) << client.status().ToString();
@@ -133,6 +142,7 @@ class ScriptedServer {
     }
   }
 
+  const std::string host_;
   int listener_ = -1;
   int port_ = 0;
   std::deque<Turn> turns_;  // server's thread only
@@ -178,7 +188,7 @@ TEST(ClientTest, SendsPathTokenAndABoundForWrites) {
   ASSERT_EQ(requests.size(), 2u);
   EXPECT_TRUE(requests[0].starts_with("GET /api/v1/namespaces/ns/pods/a HTTP/1.1")) << requests[0];
   EXPECT_NE(requests[0].find("Authorization:Bearer secret\r\n"), std::string::npos) << requests[0];
-  EXPECT_TRUE(requests[1].starts_with("POST /apis/batch/v1/namespaces/ns/jobs?timeout=4s"))
+  EXPECT_TRUE(requests[1].starts_with("POST /apis/batch/v1/namespaces/ns/jobs?timeout=34s"))
       << requests[1];
 }
 
@@ -199,6 +209,7 @@ TEST(ClientTest, CodesOfRefusals) {
       {Refusal(409, "Conflict"), Code::kConflict},
       {Refusal(410, "Expired"), Code::kBelowHorizon},
       {Refusal(422, "Invalid"), Code::kInvalidArgument},
+      {Refusal(401, "Unauthorized"), Code::kUnavailable},
       {Refusal(403, "Forbidden"), Code::kUnauthenticated},
       {Refusal(500, "InternalError"), Code::kUnavailable},
       {Answer("200 OK", "{\"metadata\": "), Code::kUnavailable},
@@ -342,6 +353,36 @@ TEST(ClientTest, AWatchEndsWhenItIsStopped) {
   stop.Join();
   EXPECT_EQ(watched.status.code(), Code::kCancelled) << watched.status.ToString();
   EXPECT_LT(took, 5);
+}
+
+TEST(ClientTest, ReachesAServerAtAnIpv6Address) {
+  if (std::ifstream("/proc/net/if_inet6").peek() == EOF) GTEST_SKIP() << "no IPv6 here";
+  ScriptedServer server({{{Answer("200 OK", kPod)}}}, /*ipv6=*/true);
+  const auto got = server.Connect()->Get(Pods(), "ns", "a");
+  EXPECT_TRUE(got.ok()) << got.status().ToString();
+}
+
+TEST(ClientTest, ARefusedTokenIsReadAgainAtOnce) {
+  Config config;
+  config.token_file = ::testing::TempDir() + "borealis-token-" + std::to_string(getpid());
+  std::ofstream(config.token_file) << "old\n";
+  const Turn good{{Answer("200 OK", kPod)}};
+  ScriptedServer server({good, {{Refusal(401, "Unauthorized")}}, good});
+  const auto api = server.Connect({}, config);
+  EXPECT_TRUE(api->Get(Pods(), "ns", "a").ok());
+  std::ofstream(config.token_file) << "new\n";
+  EXPECT_TRUE(api->Get(Pods(), "ns", "a").ok());
+  EXPECT_NE(server.requests().back().find("Bearer new\r\n"), std::string::npos);
+  unlink(config.token_file.c_str());
+}
+
+TEST(ClientTest, AWriteInFlightIsAbandonedOnRequest) {
+  ScriptedServer server({{{}, true}});
+  ClientOptions options;
+  options.abandon = [&server](bool writes) { return writes && !server.requests().empty(); };
+  const Status made = server.Connect(options)->DryRunCreate(Pods(), Json::parse(kPod));
+  EXPECT_EQ(made.message(), "the call was abandoned");
+  EXPECT_NE(server.requests()[0].find("&dryRun=All&fieldValidation=Strict"), std::string::npos);
 }
 
 TEST(ClientTest, NobodyListens) {

@@ -21,11 +21,16 @@ Result<std::string> ReadAll(env::FileSystem& files, const std::string& path) {
   return text;
 }
 
+std::string PathIn(const std::string& folder, const YAML::Node& path) {
+  const std::string text = path.as<std::string>("");
+  return text.empty() || text[0] == '/' ? text : folder + text;
+}
+
 // The `data` form wins over the file form, as in kubectl.
 Result<std::string> DataOrFile(const YAML::Node& node, const std::string& key,
-                               env::FileSystem& files) {
+                               env::FileSystem& files, const std::string& folder) {
   if (const YAML::Node data = node[key + "-data"]) return DecodeBase64(data.as<std::string>());
-  if (const YAML::Node path = node[key]) return ReadAll(files, path.as<std::string>());
+  if (const YAML::Node path = node[key]) return ReadAll(files, PathIn(folder, path));
   return std::string();
 }
 
@@ -36,7 +41,7 @@ YAML::Node Named(const YAML::Node& list, const std::string& name, const char* wh
   return YAML::Node(YAML::NodeType::Undefined);
 }
 
-Result<Config> FromYaml(const YAML::Node& root, env::FileSystem& files) {
+Result<Config> FromYaml(const YAML::Node& root, env::FileSystem& files, const std::string& folder) {
   const std::string current = root["current-context"].as<std::string>("");
   const YAML::Node context = Named(root["contexts"], current, "context");
   if (!context) return InvalidArgument("kubeconfig: no context \"" + current + "\"");
@@ -50,12 +55,20 @@ Result<Config> FromYaml(const YAML::Node& root, env::FileSystem& files) {
   config.server = cluster["server"].as<std::string>();
   config.default_namespace = context["namespace"].as<std::string>("default");
   config.insecure_skip_verify = cluster["insecure-skip-tls-verify"].as<bool>(false);
-  ASSIGN_OR_RETURN(config.ca_pem, DataOrFile(cluster, "certificate-authority", files));
+  ASSIGN_OR_RETURN(config.ca_pem, DataOrFile(cluster, "certificate-authority", files, folder));
+  if (!cluster["certificate-authority-data"]) {
+    config.ca_file = PathIn(folder, cluster["certificate-authority"]);
+  }
+  config.tls_server_name = cluster["tls-server-name"].as<std::string>("");
+  config.proxy_url = cluster["proxy-url"].as<std::string>("");
+  if (!config.proxy_url.empty() && !config.proxy_url.starts_with("http://")) {
+    return Unsupported("kubeconfig: proxy-url must begin with http://");
+  }
   if (!user) return config;
-  ASSIGN_OR_RETURN(config.client_cert_pem, DataOrFile(user, "client-certificate", files));
-  ASSIGN_OR_RETURN(config.client_key_pem, DataOrFile(user, "client-key", files));
+  ASSIGN_OR_RETURN(config.client_cert_pem, DataOrFile(user, "client-certificate", files, folder));
+  ASSIGN_OR_RETURN(config.client_key_pem, DataOrFile(user, "client-key", files, folder));
   config.token = user["token"].as<std::string>("");
-  config.token_file = user["tokenFile"].as<std::string>("");
+  config.token_file = PathIn(folder, user["tokenFile"]);
   if (user["exec"] || user["auth-provider"]) {
     return Unsupported("kubeconfig: exec and auth-provider credentials are not supported");
   }
@@ -84,9 +97,9 @@ Result<std::string> DecodeBase64(const std::string& text) {
   return out;
 }
 
-Result<Config> ParseKubeconfig(const std::string& yaml, env::FileSystem& files) {
+Result<Config> ParseKubeconfig(const std::string& yaml, env::FileSystem& files, const std::string& folder) {
   try {
-    return FromYaml(YAML::Load(yaml), files);
+    return FromYaml(YAML::Load(yaml), files, folder);
   } catch (const YAML::Exception& e) {
     return InvalidArgument(std::string("kubeconfig: ") + e.what());
   }
@@ -95,7 +108,7 @@ Result<Config> ParseKubeconfig(const std::string& yaml, env::FileSystem& files) 
 Result<Config> LoadKubeconfig(const std::string& path, env::FileSystem& files) {
   const auto text = ReadAll(files, path);
   if (!text.ok()) return text.status().WithContext("kubeconfig");
-  return ParseKubeconfig(*text, files);
+  return ParseKubeconfig(*text, files, path.substr(0, path.rfind('/') + 1));
 }
 
 Result<Config> InClusterConfig(env::FileSystem& files) {
@@ -109,7 +122,8 @@ Result<Config> InClusterConfig(env::FileSystem& files) {
   config.server =
       "https://" + (name.find(':') == std::string::npos ? name : "[" + name + "]") + ":" + port;
   const std::string account = kAccount;
-  ASSIGN_OR_RETURN(config.ca_pem, ReadAll(files, account + "ca.crt"));
+  config.ca_file = account + "ca.crt";
+  ASSIGN_OR_RETURN(config.ca_pem, ReadAll(files, config.ca_file));
   ASSIGN_OR_RETURN(config.default_namespace, ReadAll(files, account + "namespace"));
   config.token_file = account + "token";
   ASSIGN_OR_RETURN(config.token, ReadAll(files, config.token_file));

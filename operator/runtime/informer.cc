@@ -1,6 +1,10 @@
 #include "operator/runtime/informer.h"
 
+#include <malloc.h>
+
 #include <algorithm>
+
+#include "common/env/random.h"
 
 namespace borealis::runtime {
 namespace {
@@ -15,7 +19,41 @@ void Slim(Json& object) {
   annotations->erase("kubectl.kubernetes.io/last-applied-configuration");
 }
 
+bool IsCustom(const kube::Resource& resource) {
+  return resource.group.find('.') != std::string::npos && !resource.group.ends_with(".k8s.io");
+}
+
+// Returns between half of `wait` and all of it.
+std::chrono::milliseconds Jittered(std::chrono::milliseconds wait) {
+  const auto half = static_cast<uint64_t>(wait.count() / 2);
+  return std::chrono::milliseconds(half + env::SystemRandom().Uniform(half + 1));
+}
+
 }  // namespace
+
+std::vector<Json> Reader::OfCluster(const kube::Resource& resource, const std::string& ns,
+                                    const std::string& cluster) const {
+  std::vector<Json> all = List(resource, ns);
+  std::erase_if(all, [&](const Json& object) { return kube::Label(object, kIndexLabel) != cluster; });
+  return all;
+}
+
+void Informer::Store::Put(const Json& object) {
+  const Key key{kube::Namespace(object), kube::Name(object)};
+  Erase(key);
+  std::vector<uint8_t> bytes = Json::to_msgpack(object);
+  bytes.shrink_to_fit();
+  const std::string cluster = kube::Label(object, kIndexLabel);
+  objects[key] = {cluster, std::make_shared<const std::vector<uint8_t>>(std::move(bytes))};
+  if (!cluster.empty()) index.insert({{key.first, cluster}, key.second});
+}
+
+void Informer::Store::Erase(const Key& key) {
+  const auto found = objects.find(key);
+  if (found == objects.end()) return;
+  index.erase({{key.first, found->second.cluster}, key.second});
+  objects.erase(found);
+}
 
 Informer::Informer(kube::Api& api, const kube::Resource& resource, std::string ns,
                    std::string selector, OnChange on_change, obs::Logger logger,
@@ -27,7 +65,10 @@ Informer::Informer(kube::Api& api, const kube::Resource& resource, std::string n
       on_change_(std::move(on_change)),
       logger_(logger),
       lists_(metrics.AddCounter("borealis_operator_lists_total", "Lists from the API server.",
-                                {{"resource", resource.plural}})) {}
+                                {{"resource", resource.plural}})),
+      restarts_(metrics.AddCounter("borealis_operator_watch_restarts_total",
+                                   "Lists and watches that ended with an error.",
+                                   {{"resource", resource.plural}})) {}
 
 Informer::~Informer() {
   Stop();
@@ -65,38 +106,50 @@ void Informer::Run() {
     // (kubernetes/kubernetes#107457).
     const bool silent = status.code() == Code::kDeadlineExceeded;
     if (silent || status.code() == Code::kBelowHorizon) version_.clear();
-    if (!status.ok())
+    // The other kinds do not wait for a definition, or a right, that is installed later.
+    if (IsCustom(resource_) &&
+        (status.code() == Code::kNotFound || status.code() == Code::kUnauthenticated)) {
+      version_.clear();
+      served_ = false;
+      synced_ = true;
+    }
+    if (!status.ok()) {
+      restarts_.Add();
       logger_.Warning("watch ended", {{"resource", resource_.plural}, {"why", status}});
-    if (stopper_.WaitFor(wait)) return;
-    wait = std::min(wait * 2, std::chrono::milliseconds(10000));
+    }
+    if (stopper_.WaitFor(Jittered(wait))) return;
+    wait = std::min(wait * 2, std::chrono::milliseconds(30000));
   }
 }
 
 Status Informer::ListOnce() {
   lists_.Add();
   ASSIGN_OR_RETURN(kube::ListResult list, api_.List(resource_, ns_, selector_));
-  std::map<std::pair<std::string, std::string>, Json> fresh;
+  Store store;
   for (Json& item : list.items) {
-    // The key first: json's assignment takes its operand by value, before the left side.
-    const std::pair key{kube::Namespace(item), kube::Name(item)};
     Slim(item);
-    fresh[key] = std::move(item);
+    store.Put(item);
   }
-  std::vector<Json> changed;
+  list.items = {};
+  malloc_trim(0);  // the parsed list was many times larger than what stays
+  std::vector<Packed> changed;
   {
     std::lock_guard lock(mu_);
-    for (const auto& [key, old] : objects_) {
-      if (fresh.count(key) == 0) changed.push_back(old);
+    for (const auto& [key, old] : store_.objects) {
+      if (store.objects.count(key) == 0) changed.push_back(old.object);
     }
-    for (const auto& [key, object] : fresh) {
-      const auto old = objects_.find(key);
-      if (old == objects_.end() || old->second != object) changed.push_back(object);
+    for (const auto& [key, entry] : store.objects) {
+      const auto old = store_.objects.find(key);
+      if (old == store_.objects.end() || *old->second.object != *entry.object) {
+        changed.push_back(entry.object);
+      }
     }
-    objects_ = std::move(fresh);
+    store_ = std::move(store);
   }
   version_ = list.resource_version;
+  served_ = true;
   synced_ = true;
-  for (const Json& object : changed) on_change_(resource_, object);
+  for (const Packed& object : changed) on_change_(resource_, Json::from_msgpack(*object));
   return Status::Ok();
 }
 
@@ -107,39 +160,57 @@ void Informer::Apply(kube::WatchEvent event) {
   Slim(event.object);
   {
     std::lock_guard lock(mu_);
-    const std::pair key{kube::Namespace(event.object), kube::Name(event.object)};
     if (event.type == kube::WatchEvent::Type::kDeleted) {
-      objects_.erase(key);
+      store_.Erase({kube::Namespace(event.object), kube::Name(event.object)});
     } else {
-      objects_[key] = event.object;
+      store_.Put(event.object);
     }
   }
   on_change_(resource_, event.object);
 }
 
-std::vector<Json> Informer::List(const std::string& ns) const {
-  std::lock_guard lock(mu_);
-  std::vector<Json> result;
-  for (const auto& [key, object] : objects_) {
-    if (ns.empty() || key.first == ns) result.push_back(object);
+std::vector<Json> Informer::List(const std::string& ns, const std::string& cluster) const {
+  std::vector<Packed> found;
+  std::unique_lock lock(mu_);
+  if (cluster.empty()) {
+    for (auto at = store_.objects.lower_bound({ns, ""});
+         at != store_.objects.end() && (ns.empty() || at->first.first == ns); ++at) {
+      found.push_back(at->second.object);
+    }
+  } else {
+    const Key owner{ns, cluster};
+    for (auto at = store_.index.lower_bound({owner, ""});
+         at != store_.index.end() && at->first == owner; ++at) {
+      found.push_back(store_.objects.at({ns, at->second}).object);
+    }
   }
+  lock.unlock();
+  std::vector<Json> result;
+  result.reserve(found.size());
+  for (const Packed& object : found) result.push_back(Json::from_msgpack(*object));
   return result;
 }
 
 Json Informer::Get(const std::string& ns, const std::string& name) const {
-  std::lock_guard lock(mu_);
-  const auto found = objects_.find({ns, name});
-  return found == objects_.end() ? Json() : found->second;
+  std::unique_lock lock(mu_);
+  const auto found = store_.objects.find({ns, name});
+  if (found == store_.objects.end()) return nullptr;
+  const Packed object = found->second.object;
+  lock.unlock();
+  return Json::from_msgpack(*object);
 }
 
 Caches::Caches(kube::Api& api, std::string ns, obs::Logger logger, obs::Registry& metrics)
     : api_(api), ns_(std::move(ns)), logger_(logger), metrics_(metrics) {}
 
 void Caches::Add(const kube::Resource& resource, const std::string& selector) {
-  informers_[resource] = std::make_unique<Informer>(
+  for (const Informer* informer : Of(resource)) {
+    if (informer->selector() == selector) return;
+  }
+  informers_.emplace(resource, std::make_unique<Informer>(
       api_, resource, ns_, selector,
       [this](const kube::Resource& r, const Json& object) { on_change_(r, object); }, logger_,
-      metrics_);
+      metrics_));
 }
 
 void Caches::Start(Informer::OnChange on_change) {
@@ -156,15 +227,42 @@ bool Caches::synced() const {
                      [](const auto& entry) { return entry.second->synced(); });
 }
 
+std::vector<const Informer*> Caches::Of(const kube::Resource& resource) const {
+  std::vector<const Informer*> found;
+  for (auto [at, end] = informers_.equal_range(resource); at != end; ++at) {
+    found.push_back(at->second.get());
+  }
+  return found;
+}
+
 std::vector<Json> Caches::List(const kube::Resource& resource, const std::string& ns) const {
-  const auto found = informers_.find(resource);
-  return found == informers_.end() ? std::vector<Json>() : found->second->List(ns);
+  return OfCluster(resource, ns, "");
+}
+
+std::vector<Json> Caches::OfCluster(const kube::Resource& resource, const std::string& ns,
+                                    const std::string& cluster) const {
+  std::vector<Json> all;
+  std::set<std::string> seen;
+  for (const Informer* informer : Of(resource)) {
+    for (Json& object : informer->List(ns, cluster)) {
+      const bool first = seen.insert(kube::Namespace(object) + "/" + kube::Name(object)).second;
+      if (first) all.push_back(std::move(object));
+    }
+  }
+  return all;
 }
 
 Json Caches::Get(const kube::Resource& resource, const std::string& ns,
                  const std::string& name) const {
-  const auto found = informers_.find(resource);
-  return found == informers_.end() ? Json() : found->second->Get(ns, name);
+  for (const Informer* informer : Of(resource)) {
+    if (Json object = informer->Get(ns, name); !object.is_null()) return object;
+  }
+  return nullptr;
+}
+
+bool Caches::Serves(const kube::Resource& resource) const {
+  const std::vector<const Informer*> informers = Of(resource);
+  return !informers.empty() && informers.front()->served();
 }
 
 }  // namespace borealis::runtime

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,8 @@ namespace borealis::runtime {
 
 using kube::Json;
 
+constexpr char kIndexLabel[] = "borealisdb.io/cluster";
+
 // What reconcilers read from. Objects are copies, without managedFields. Thread-safe.
 class Reader {
  public:
@@ -25,10 +28,18 @@ class Reader {
   // null when there is none.
   virtual Json Get(const kube::Resource& resource, const std::string& ns,
                    const std::string& name) const = 0;
+  // Returns the objects whose label kIndexLabel is `cluster`.
+  virtual std::vector<Json> OfCluster(const kube::Resource& resource, const std::string& ns,
+                                      const std::string& cluster) const;
+  // False for a custom kind whose definition is not installed, or that the operator may not list.
+  virtual bool Serves(const kube::Resource&) const { return true; }
 };
 
 // One kind: lists, then watches from there; a watch that ends goes on from the last version or
-// bookmark, and 410 lists again. Failures back off from 0.2 s to 10 s. Own thread.
+// bookmark, and 410 lists again. Failures back off from 0.2 s to 30 s, with jitter. Own thread.
+//
+// Objects are kept as MessagePack, a tenth of the size of a JSON tree. Readers share the bytes and
+// decode them outside the lock.
 class Informer {
  public:
   // Called on the informer's thread with the new (or last known) object of each change.
@@ -42,10 +53,26 @@ class Informer {
   void Stop();
   // The first list is in.
   bool synced() const { return synced_; }
-  std::vector<Json> List(const std::string& ns) const;
+  bool served() const { return served_; }
+  const std::string& selector() const { return selector_; }
+  // Returns the objects of `ns` (empty: all), and with `cluster` only those that carry its label.
+  std::vector<Json> List(const std::string& ns, const std::string& cluster = "") const;
   Json Get(const std::string& ns, const std::string& name) const;
 
  private:
+  using Key = std::pair<std::string, std::string>;  // namespace, name
+  using Packed = std::shared_ptr<const std::vector<uint8_t>>;
+  struct Store {
+    struct Entry {
+      std::string cluster;
+      Packed object;
+    };
+    std::map<Key, Entry> objects;
+    std::set<std::pair<Key, std::string>> index;  // (namespace, cluster), name
+    void Put(const Json& object);
+    void Erase(const Key& key);
+  };
+
   void Run();
   Status ListOnce();
   void Apply(kube::WatchEvent event);
@@ -57,12 +84,13 @@ class Informer {
   const OnChange on_change_;
   const obs::Logger logger_;
   obs::Counter& lists_;
+  obs::Counter& restarts_;
 
   kube::Stopper stopper_;
-  std::atomic<bool> synced_{false};
+  std::atomic<bool> synced_{false}, served_{false};
   std::string version_;  // informer's thread only
   mutable std::mutex mu_;
-  std::map<std::pair<std::string, std::string>, Json> objects_;  // guarded by mu_
+  Store store_;  // guarded by mu_
   env::Thread thread_;
 };
 
@@ -70,7 +98,7 @@ class Informer {
 class Caches final : public Reader {
  public:
   Caches(kube::Api& api, std::string ns, obs::Logger logger, obs::Registry& metrics);
-  // Before Start().
+  // Before Start(). A kind may be added with several selectors; readers see the union.
   void Add(const kube::Resource& resource, const std::string& selector);
   void Start(Informer::OnChange on_change);
   void Stop();
@@ -78,14 +106,19 @@ class Caches final : public Reader {
   std::vector<Json> List(const kube::Resource& resource, const std::string& ns) const override;
   Json Get(const kube::Resource& resource, const std::string& ns,
            const std::string& name) const override;
+  std::vector<Json> OfCluster(const kube::Resource& resource, const std::string& ns,
+                              const std::string& cluster) const override;
+  bool Serves(const kube::Resource& resource) const override;
 
  private:
+  std::vector<const Informer*> Of(const kube::Resource& resource) const;
+
   kube::Api& api_;
   const std::string ns_;
   const obs::Logger logger_;
   obs::Registry& metrics_;
   Informer::OnChange on_change_;
-  std::map<kube::Resource, std::unique_ptr<Informer>> informers_;
+  std::multimap<kube::Resource, std::unique_ptr<Informer>> informers_;
 };
 
 }  // namespace borealis::runtime

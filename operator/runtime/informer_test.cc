@@ -174,6 +174,33 @@ TEST_F(InformerTest, AfterGoneItListsAgainAndTellsWhatWasMissed) {
   EXPECT_EQ(changes_, (std::vector<std::string>{"gone", "new", "same", "gone", "new", "z"}));
 }
 
+TEST_F(InformerTest, TheIndexFollowsAChangeOfTheLabel) {
+  const auto of = [](const std::string& name, int version, const char* cluster) {
+    Json pod = Pod(name, version);
+    pod["metadata"]["labels"][kIndexLabel] = cluster;
+    return pod;
+  };
+  api_.lists.push_back(kube::ListResult{{of("a", 1, "x"), of("b", 2, "x"), of("c", 3, "x")}, "5"});
+  api_.watches.push_back(
+      {{{Type::kModified, of("a", 6, "y")}, {Type::kDeleted, of("b", 7, "x")}}, Status::Ok()});
+  Play();
+  for (const auto& [cluster, name] : {std::pair("x", "c"), std::pair("y", "a")}) {
+    ASSERT_EQ(informer_.List("ns", cluster).size(), 1u);
+    EXPECT_EQ(kube::Name(informer_.List("ns", cluster)[0]), name);
+  }
+}
+
+TEST_F(InformerTest, AMissingDefinitionHoldsUpNothing) {
+  for (int i = 0; i < 2; ++i) api_.lists.push_back(NotFound("HTTP 404"));
+  Informer custom(api_, kube::ChaosTests(), "", "", [](const auto&, const auto&) {}, {}, metrics_);
+  custom.Start();
+  for (int i = 0; i < 2000 && api_.listed() < 2; ++i) {
+    env::BlockThreadFor(std::chrono::milliseconds(10));
+  }
+  EXPECT_TRUE(custom.synced());
+  EXPECT_FALSE(custom.served());
+}
+
 TEST_F(InformerTest, ItIsSyncedOnlyAfterAList) {
   EXPECT_FALSE(informer_.synced());
   api_.lists.push_back(Unavailable("not yet"));

@@ -54,7 +54,10 @@ Status LeaderElector::Step() {
     seen_at_ = clock_.Monotonic();
   }
   const bool ours = holder == options_.identity;
-  const bool expired = clock_.Monotonic() - seen_at_ >= options_.lease;
+  // The holder's duration counts: it may be of another release.
+  const int64_t seconds = kube::IntAt(*lease, {"spec", "leaseDurationSeconds"});
+  const env::Duration duration = seconds > 0 ? std::chrono::seconds(seconds) : options_.lease;
+  const bool expired = clock_.Monotonic() - seen_at_ >= duration;
   if (ours || holder.empty() || expired) {
     return Write(std::move(*lease), false, !ours);
   }

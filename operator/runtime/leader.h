@@ -17,17 +17,16 @@ struct LeaderOptions {
   env::Duration renew{7'000'000};   // no call begins when no renewal worked for so long
 };
 
-// The most that a call which passed the gate may take; clients behind a gate are made with it.
+// The most that a write may go on after the gate has closed. The client behind the gate abandons
+// its writes in flight (ClientOptions::abandon) well within this.
 constexpr std::chrono::seconds kGatedCallMax{4};
 
 // Why a loser has stopped writing before another starts. Let t be the moment before the holder sent
 // its last renewal that worked.
-//  - The holder's gate lets calls begin until t + renew, and each ends, one way or the other,
-//  within
+//  - The holder's gate is open until t + renew. Writes in flight then are abandoned within
 //    kGatedCallMax: all are over at t + renew + kGatedCallMax = t + 11 s.
-//  - Another sees the Lease change after t (the server stored it after t), counts `lease` on its
-//  own
-//    clock from then, and so takes the Lease at t + 12 s or later.
+//  - Another sees the Lease change after t (the server stored it after t), counts the holder's
+//    `lease` on its own clock from then, and so takes the Lease at t + 12 s or later.
 // No clock is compared with another's: their rates may differ by 9 %. What no client can bound is a
 // packet that the network keeps after its connection was closed; the API server drops a call after
 // its `timeout` parameter, deletions name a uid and replacements a version, so that one which comes
@@ -79,6 +78,9 @@ class GatedApi final : public kube::Api {
     RETURN_IF_ERROR(Gate());
     return api_.Create(r, object);
   }
+  Status DryRunCreate(const kube::Resource& r, const Json& object) override {
+    return api_.DryRunCreate(r, object);
+  }
   Result<Json> Replace(const kube::Resource& r, const Json& object,
                        const std::string& sub) override {
     RETURN_IF_ERROR(Gate());
@@ -93,6 +95,10 @@ class GatedApi final : public kube::Api {
                 const kube::DeleteOptions& options) override {
     RETURN_IF_ERROR(Gate());
     return api_.Delete(r, ns, name, options);
+  }
+  Status Evict(const std::string& ns, const std::string& name, const std::string& uid) override {
+    RETURN_IF_ERROR(Gate());
+    return api_.Evict(ns, name, uid);
   }
   Status Watch(const kube::Resource& r, const std::string& ns, const std::string& selector,
                const std::string& version, const std::function<void(kube::WatchEvent)>& on_event,

@@ -148,6 +148,21 @@ TEST(Leader, FailedRenewalsCloseTheGateAndAGoodOneOpensIt) {
   EXPECT_TRUE(gated.Delete(kube::ConfigMaps(), "ns", "x", {}).ok());
 }
 
+TEST(Leader, TheHoldersDurationCounts) {
+  FakeApi api;
+  testing::ManualClock clock;
+  LeaderOptions longer = As("a");
+  longer.lease = 30s;
+  LeaderElector a(api, longer, clock), b(api, As("b"), clock);
+  ASSERT_TRUE(a.Step().ok());
+  for (const auto wait : {0s, 29s, 1s}) {
+    EXPECT_FALSE(b.IsLeader());
+    clock.Advance(wait);
+    ASSERT_TRUE(b.Step().ok());
+  }
+  EXPECT_TRUE(b.IsLeader());
+}
+
 TEST(Leader, WhatIsReleasedIsTakenAtOnce) {
   FakeApi api;
   testing::ManualClock clock;

@@ -65,6 +65,8 @@ void FoldStringData(Json& object) {
 }  // namespace
 
 Status FakeApi::TakeFailure() {
+  if (writes_left_ == 0) return Unavailable("the client has died");
+  if (writes_left_ > 0) --writes_left_;
   ++writes_;
   return std::exchange(failure_, Status::Ok());
 }
@@ -114,6 +116,12 @@ Result<Json> FakeApi::Create(const Resource& r, const Json& object) {
   stored["metadata"]["uid"] = "uid-" + std::to_string(version_ + 1);
   stored["metadata"]["generation"] = 1;
   return Store(r, key, std::move(stored), WatchEvent::Type::kAdded);
+}
+
+Status FakeApi::DryRunCreate(const Resource& r, const Json&) {
+  std::lock_guard lock(mu_);
+  const auto refused = refused_.find(r);
+  return refused == refused_.end() ? Status::Ok() : refused->second;
 }
 
 Result<Json> FakeApi::Replace(const Resource& r, const Json& object, const std::string& sub) {
@@ -180,6 +188,16 @@ Status FakeApi::Delete(const Resource& r, const std::string& ns, const std::stri
   return Status::Ok();
 }
 
+const Resource& Evictions() {
+  static const Resource resource{"policy", "v1", "evictions", "Eviction"};
+  return resource;
+}
+
+Status FakeApi::Evict(const std::string& ns, const std::string& name, const std::string& uid) {
+  RETURN_IF_ERROR(DryRunCreate(Evictions(), {}));
+  return Delete(Pods(), ns, name, {uid});
+}
+
 Status FakeApi::Watch(const Resource& r, const std::string& ns, const std::string& selector,
                       const std::string& version, const std::function<void(WatchEvent)>& on_event,
                       Stopper& stopper) {
@@ -208,6 +226,10 @@ Status FakeApi::Watch(const Resource& r, const std::string& ns, const std::strin
 void FakeApi::FailNextWrite(Status status) {
   std::lock_guard lock(mu_);
   failure_ = std::move(status);
+}
+void FakeApi::FailWritesAfter(int writes) {
+  std::lock_guard lock(mu_);
+  writes_left_ = writes;
 }
 void FakeApi::Refuse(const Resource& resource, Status status) {
   std::lock_guard lock(mu_);

@@ -10,6 +10,8 @@
 
 namespace borealis::kube::testing {
 
+const Resource& Evictions();
+
 // Thread-safe.
 class FakeApi final : public Api {
  public:
@@ -17,17 +19,22 @@ class FakeApi final : public Api {
   Result<ListResult> List(const Resource&, const std::string& ns,
                           const std::string& selector) override;
   Result<Json> Create(const Resource&, const Json& object) override;
+  Status DryRunCreate(const Resource&, const Json& object) override;
   Result<Json> Replace(const Resource&, const Json& object, const std::string& sub) override;
   Result<Json> Patch(const Resource&, const std::string& ns, const std::string& name,
                      const Json& patch, const PatchOptions& options) override;
   Status Delete(const Resource&, const std::string& ns, const std::string& name,
                 const DeleteOptions& options) override;
+  // Fails as Refuse() says for Evictions().
+  Status Evict(const std::string& ns, const std::string& name, const std::string& uid) override;
   Status Watch(const Resource&, const std::string& ns, const std::string& selector,
                const std::string& version, const std::function<void(WatchEvent)>& on_event,
                Stopper& stopper) override;
 
   // The next write fails with it, once.
   void FailNextWrite(Status status);
+  // After so many more writes all others fail, as for a client that has died. -1 ends that.
+  void FailWritesAfter(int writes);
   // No object of the kind is created from now on: it fails with the status, until that is OK.
   void Refuse(const Resource&, Status status);
   // No object of the kind changes that part of its metadata from now on: "ownerReferences", as for
@@ -55,6 +62,7 @@ class FakeApi final : public Api {
   std::condition_variable changed_;
   uint64_t version_ = 1;
   uint64_t writes_ = 0;
+  int writes_left_ = -1;
   uint64_t forgotten_ = 0;
   uint64_t breaks_ = 0;
   Status failure_;
