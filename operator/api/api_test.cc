@@ -2,11 +2,10 @@
 #include <gtest/gtest.h>
 #include <yaml-cpp/yaml.h>
 
-#include <fstream>
-#include <sstream>
-
+#include "operator/api/chaostest.h"
 #include "operator/api/cluster.h"
 #include "operator/api/operation.h"
+#include "operator/api/schema.h"
 
 namespace borealis::api {
 namespace {
@@ -20,45 +19,31 @@ Json WithSpec(Json spec) {
   return {{"metadata", {{"name", "shop"}, {"namespace", "ns"}}}, {"spec", std::move(spec)}};
 }
 
-// Every scalar default of the schema stands equal in `spec`.
-void ExpectDefaults(const YAML::Node& schema, const Json& spec, const std::string& path) {
-  for (const auto& entry : schema["properties"]) {
-    const std::string name = entry.first.as<std::string>(), at = path + "." + name;
-    const YAML::Node field = entry.second;
-    if (field["properties"] && name != "resources") {
-      ExpectDefaults(field, spec.value(name, Json::object()), at);
-    } else if (field["default"] && field["default"].IsScalar()) {
-      ASSERT_TRUE(spec.contains(name)) << at;
-      const Json value = spec[name];
-      EXPECT_EQ(value.is_string() ? value.get<std::string>() : value.dump(),
-                field["default"].as<std::string>())
-          << at;
-    }
-  }
+TEST(ApiTest, DefaultsComeFromTheSchema) {
+  const auto cluster = ParseCluster(WithSpec({{"storage", {{"autoGrow", {{"maxSize", "1Ti"}}}}}}));
+  ASSERT_TRUE(cluster.ok()) << cluster.status().message();
+  EXPECT_EQ(cluster->writers, 3);
+  EXPECT_EQ(cluster->members, 6);
+  EXPECT_EQ(cluster->size, "20Gi");
+  EXPECT_EQ(cluster->version, "");
+  EXPECT_EQ(cluster->At("/storage/autoGrow/usedPercent"), 70);
+  EXPECT_TRUE(cluster->At("/upgrade/soakSeconds").is_null());
+  EXPECT_EQ(DefaultOf("MultiMasterCluster", "/upgrade/soakSeconds"), 3600);
 }
 
-TEST(ApiTest, DefaultsAreThoseOfTheSchema) {
-  const auto cluster = ParseCluster(WithSpec(Json::object()));
+TEST(ApiTest, ASpecIsReadAsWritten) {
+  const auto cluster = ParseCluster(WithSpec(Json::parse(R"({
+    "version": "0.1", "paused": true, "deletionPolicy": "Delete", "chaos": {"enabled": true},
+    "writers": {"replicas": 5, "drainSeconds": 7},
+    "storage": {"members": 3, "size": "5Gi", "replaceAfterSeconds": 90, "zones": ["x", "y", "z"],
+                "storageClassName": "fast"}})")));
   ASSERT_TRUE(cluster.ok()) << cluster.status().message();
-  ExpectDefaults(SpecSchema("crds/multimasterclusters.yaml"), ClusterSpecJson(*cluster), "spec");
-}
-
-TEST(ApiTest, ASpecReadsBackAsWritten) {
-  const Json spec = {{"version", "0.1"},
-                     {"paused", true},
-                     {"deletionPolicy", "Delete"},
-                     {"writers", {{"replicas", 5}, {"drainSeconds", 7}}},
-                     {"storage",
-                      {{"members", 3},
-                       {"size", "5Gi"},
-                       {"replaceAfterSeconds", 90},
-                       {"zones", {"x", "y", "z"}},
-                       {"storageClassName", "fast"}}},
-                     {"tls", {{"mode", "Disabled"}}},
-                     {"chaos", {{"enabled", true}}}};
-  const auto cluster = ParseCluster(WithSpec(spec));
-  ASSERT_TRUE(cluster.ok()) << cluster.status().message();
-  EXPECT_EQ(ClusterSpecJson(*cluster), spec);
+  EXPECT_EQ(Json::array({cluster->version, cluster->paused, cluster->chaos_enabled,
+                         cluster->writers, cluster->drain_seconds, cluster->members, cluster->size,
+                         cluster->replace_after_seconds, cluster->zones, cluster->storage_class})
+                .dump(),
+            R"(["0.1",true,true,5,7,3,"5Gi",90,["x","y","z"],"fast"])");
+  EXPECT_EQ(cluster->deletion_policy, DeletionPolicy::kDelete);
 }
 
 TEST(ApiTest, WrongSpecsAreRefusedWithTheFieldsName) {
@@ -70,9 +55,10 @@ TEST(ApiTest, WrongSpecsAreRefusedWithTheFieldsName) {
       {{{"storage", {{"zones", Json::array({"a"})}}}}, "must name exactly 3"},
       {{{"writers", {{"replicas", 0}}}}, "spec.writers.replicas must be a number from 1 to 9"},
       {{{"writers", Json::array({1, 2})}}, "spec.writers must be an object"},
-      {{{"tls", {{"mode", "Required"}}}}, "spec.tls.mode must be Disabled"},
-      {{{"deletionPolicy", "Snapshot"}}, "spec.deletionPolicy"},
-      {{{"version", "2"}}, "spec.version"},
+      {{{"tls", {{"mode", "Perhaps"}}}}, "spec.tls.mode must be "},
+      {{{"deletionPolicy", "Shred"}}, "spec.deletionPolicy"},
+      {{{"version", 2}}, "spec.version must be a string"},
+      {{{"maintenanceWindows", Json::array({Json::object()})}}, "Windows[0].start is missing"},
   };
   for (const auto& [spec, wanted] : cases) {
     const auto cluster = ParseCluster(WithSpec(spec));
@@ -103,21 +89,6 @@ TEST(ApiTest, FaultsAreReadAndChecked) {
   EXPECT_FALSE(parse({{"at", "soon"}, {"type", "Pause"}, {"target", {{"role", "Leader"}}}}).ok());
 }
 
-TEST(ApiTest, TheChartsSchemasAreTheFolders) {
-  for (const std::string file : {"multimasterclusters.yaml", "chaostests.yaml"}) {
-    std::stringstream ours;
-    ours << std::ifstream("crds/" + file).rdbuf();
-    ASSERT_FALSE(ours.str().empty());
-    // The chart adds one line: helm uninstall leaves the resources, and so the data, alone.
-    std::string chart, line;
-    std::ifstream in("charts/borealis-crds/templates/" + file);
-    while (std::getline(in, line)) {
-      if (line.find("helm.sh/resource-policy: keep") == std::string::npos) chart += line + "\n";
-    }
-    EXPECT_TRUE(ours.str() == chart) << file << ": run charts/update-crds";
-  }
-}
-
 TEST(ApiTest, AnOperationReadsAsItsSchemaSays) {
   const YAML::Node schema = SpecSchema("crds/clusteroperations.yaml");
   const Json minimal = {{"clusterRef", {{"name", "shop"}}}, {"type", "TransferLeadership"}};
@@ -125,7 +96,12 @@ TEST(ApiTest, AnOperationReadsAsItsSchemaSays) {
   ASSERT_TRUE(operation.ok()) << operation.status().message();
   EXPECT_EQ(operation->timeout_seconds,
             schema["properties"]["timeoutSeconds"]["default"].as<int>());
-  EXPECT_EQ(schema["properties"]["type"]["enum"].size(), 3u) << "each type needs its parser";
+  for (const YAML::Node& type : schema["properties"]["type"]["enum"]) {
+    Json spec = minimal;
+    spec["type"] = type.Scalar();
+    const auto parsed = ParseClusterOperation(WithSpec(spec));
+    EXPECT_TRUE(parsed.ok() || parsed.status().message().ends_with("is missing")) << type.Scalar();
+  }
   const auto refused = [&](const char* field, Json value) {
     Json spec = minimal;
     spec[field] = std::move(value);

@@ -4,8 +4,8 @@
 // How HTTP answers become codes (the message holds "HTTP <code> <reason>: <text>"):
 //   404 kNotFound; 409 AlreadyExists kAlreadyExists; 409 otherwise kConflict (read again);
 //   410 and an expired watch kBelowHorizon (list again); 400 and 422 kInvalidArgument;
-//   403 kUnauthenticated; 401 kUnavailable (the credentials, not the object); 429 kResourceExhausted (after the client's own tries);
-//   5xx and a broken connection kUnavailable.
+//   403 kUnauthenticated; 401 kUnavailable (the credentials, not the object); 429
+//   kResourceExhausted (after the client's own tries); 5xx and a broken connection kUnavailable.
 #pragma once
 
 #include <atomic>

@@ -355,7 +355,8 @@ class Client final : public Api {
 
   // 429 is waited out here, as Retry-After says, while it fits into the call's time.
   Result<Json> Call(const http::method& method, const std::string& path, const std::string& body,
-                    const std::string& content_type, const std::string& accept, bool wait_out_429 = true) {
+                    const std::string& content_type, const std::string& accept,
+                    bool wait_out_429 = true) {
     const env::MonotonicTime end = env::SystemClock().Monotonic() + options_.call_timeout;
     Status last;
     for (int attempt = 0; attempt < options_.throttled_tries; ++attempt) {

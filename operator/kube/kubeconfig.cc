@@ -97,7 +97,8 @@ Result<std::string> DecodeBase64(const std::string& text) {
   return out;
 }
 
-Result<Config> ParseKubeconfig(const std::string& yaml, env::FileSystem& files, const std::string& folder) {
+Result<Config> ParseKubeconfig(const std::string& yaml, env::FileSystem& files,
+                               const std::string& folder) {
   try {
     return FromYaml(YAML::Load(yaml), files, folder);
   } catch (const YAML::Exception& e) {

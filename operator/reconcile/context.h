@@ -1,6 +1,8 @@
 // What every reconciler works with.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <string>
 
 #include "common/env/random.h"
@@ -22,8 +24,14 @@ struct Context {
   runtime::EventRecorder& events;
   const env::Clock& clock;
   env::Random& random;
-  specs::Images images;
+  specs::Images images;  // of specs::kOwnVersion
   obs::Logger logger;
+  std::map<std::string, specs::Images> releases = {};  // images of other versions
+  std::string operator_namespace = {};
+  bool assigned_uids = false;  // the platform chooses the pods' user and group
+  // Returns null while this operator leads, else an API that it may write to nevertheless. Only for
+  // cluster/serving.cc.
+  std::function<kube::Api*()> standby_api = {};
 
   int64_t now() const { return clock.Wall().time_since_epoch().count() / 1'000'000; }
 };
@@ -49,6 +57,8 @@ struct Next {
   env::Duration again{30'000'000};  // else after so long
 };
 
+// Returns whether the condition Ready of a MultiMasterCluster is true for its current spec.
+bool ClusterIsReady(const Json& cluster);
 bool PodReady(const Json& pod);
 // Where the pod answers admin calls; empty while it has no address.
 std::string AdminAddress(const Json& pod);

@@ -34,7 +34,8 @@ std::chrono::milliseconds Jittered(std::chrono::milliseconds wait) {
 std::vector<Json> Reader::OfCluster(const kube::Resource& resource, const std::string& ns,
                                     const std::string& cluster) const {
   std::vector<Json> all = List(resource, ns);
-  std::erase_if(all, [&](const Json& object) { return kube::Label(object, kIndexLabel) != cluster; });
+  std::erase_if(all,
+                [&](const Json& object) { return kube::Label(object, kIndexLabel) != cluster; });
   return all;
 }
 
@@ -207,10 +208,11 @@ void Caches::Add(const kube::Resource& resource, const std::string& selector) {
   for (const Informer* informer : Of(resource)) {
     if (informer->selector() == selector) return;
   }
-  informers_.emplace(resource, std::make_unique<Informer>(
-      api_, resource, ns_, selector,
-      [this](const kube::Resource& r, const Json& object) { on_change_(r, object); }, logger_,
-      metrics_));
+  informers_.emplace(
+      resource, std::make_unique<Informer>(
+                    api_, resource, ns_, selector,
+                    [this](const kube::Resource& r, const Json& object) { on_change_(r, object); },
+                    logger_, metrics_));
 }
 
 void Caches::Start(Informer::OnChange on_change) {

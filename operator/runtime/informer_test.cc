@@ -192,7 +192,8 @@ TEST_F(InformerTest, TheIndexFollowsAChangeOfTheLabel) {
 
 TEST_F(InformerTest, AMissingDefinitionHoldsUpNothing) {
   for (int i = 0; i < 2; ++i) api_.lists.push_back(NotFound("HTTP 404"));
-  Informer custom(api_, kube::ChaosTests(), "", "", [](const auto&, const auto&) {}, {}, metrics_);
+  Informer custom(
+      api_, kube::ChaosTests(), "", "", [](const auto&, const auto&) {}, {}, metrics_);
   custom.Start();
   for (int i = 0; i < 2000 && api_.listed() < 2; ++i) {
     env::BlockThreadFor(std::chrono::milliseconds(10));

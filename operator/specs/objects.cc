@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <set>
 
 #include "operator/specs/internal.h"
+#include "operator/specs/overlay.h"
 
 namespace borealis::specs {
 namespace {
@@ -24,39 +24,17 @@ std::string ZonePart(const std::string& zone, size_t room) {
   return (part.empty() ? "" : part + "-") + HashOf(zone).substr(0, kHashDigits);
 }
 
-// For passwords in URIs: all but RFC 3986's unreserved characters.
-std::string PercentEncode(const std::string& text) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '.' || c == '_' || c == '~';
-    if (plain) {
-      out += c;
-    } else {
-      out += {'%', kHex[byte >> 4], kHex[byte & 15]};
-    }
-  }
-  return out;
-}
-
 Json Port(const char* name, int port) {
   return {{"name", name}, {"port", port}, {"targetPort", port}, {"protocol", "TCP"}};
 }
 
-std::string Host(const api::Cluster& cluster, const std::string& service) {
-  return service + "." + cluster.ns + ".svc";
-}
-
+// Names no type, so that one which is set by hand stays.
 Json Service(const api::Cluster& cluster, const std::string& name, const char* role, Json selector,
              Json ports, bool headless) {
-  Json service = {
-      {"apiVersion", "v1"},
-      {"kind", "Service"},
-      {"metadata", Metadata(cluster, name, role, true)},
-      {"spec",
-       {{"type", "ClusterIP"}, {"selector", std::move(selector)}, {"ports", std::move(ports)}}}};
+  Json service = {{"apiVersion", "v1"},
+                  {"kind", "Service"},
+                  {"metadata", Metadata(cluster, name, role, true)},
+                  {"spec", {{"selector", std::move(selector)}, {"ports", std::move(ports)}}}};
   if (headless) {
     service["spec"]["clusterIP"] = "None";
     service["spec"]["publishNotReadyAddresses"] = true;
@@ -93,8 +71,19 @@ Json Metadata(const api::Cluster& cluster, const std::string& name, const std::s
   Json metadata = {{"name", name}, {"namespace", cluster.ns}, {"labels", std::move(labels)}};
   if (owned) {
     metadata["ownerReferences"] = OwnerReferences("MultiMasterCluster", cluster.name, cluster.uid);
+  } else {
+    metadata["annotations"] = KeepAnnotations();
   }
-  return metadata;
+  Json object = {{"metadata", std::move(metadata)}};
+  Overlay(object, {{"metadata", cluster.At("/inheritedMetadata")}});
+  return object["metadata"];
+}
+
+// With label tracking, Argo CD manages every object that has app.kubernetes.io/instance=<name of
+// an Application> and no owner.
+Json KeepAnnotations() {
+  return {{"argocd.argoproj.io/sync-options", "Prune=false,Delete=false"},
+          {"argocd.argoproj.io/compare-options", "IgnoreExtraneous"}};
 }
 
 // What must outlive the resource when its deletionPolicy is Retain has no owner then; with Delete
@@ -118,7 +107,7 @@ std::string SecretName(const api::Cluster& c) {
   return c.name + "-superuser";
 }
 std::string AppSecretName(const api::Cluster& c) {
-  return c.name + "-app";
+  return c.app_secret.empty() ? c.name + "-app" : c.app_secret;
 }
 std::string HeadlessName(const api::Cluster& c) {
   return c.name + "-storage";
@@ -126,13 +115,16 @@ std::string HeadlessName(const api::Cluster& c) {
 std::string WriterName(const api::Cluster& c, int n) {
   return c.name + "-w-" + std::to_string(n);
 }
+std::string ReaderName(const api::Cluster& c, int n) {
+  return c.name + "-r-" + std::to_string(n);
+}
 std::string DiskName(const Member& member) {
   return "data-" + member.pod;
 }
 
 int WriterOrdinal(const api::Cluster& cluster, const std::string& pod) {
   const std::string prefix = cluster.name + "-w-";
-  if (pod.compare(0, prefix.size(), prefix) != 0) return -1;
+  if (!pod.starts_with(prefix) && !pod.starts_with(cluster.name + "-r-")) return -1;
   const std::string rest = pod.substr(prefix.size());
   if (rest.empty() || rest.size() > 4 || rest.find_first_not_of("0123456789") != rest.npos) {
     return -1;
@@ -156,104 +148,23 @@ std::vector<Member> PlanMembers(const api::Cluster& cluster,
   return members;
 }
 
-Json IdentityConfigMap(const api::Cluster& cluster, const Identity& identity) {
-  Json members = Json::array();
-  for (const Member& m : identity.members) {
-    members.push_back({{"id", m.id}, {"pod", m.pod}, {"zone", m.zone}, {"diskUid", m.disk_uid}});
-    if (m.replaces != 0) members.back()["replaces"] = m.replaces;
-    if (m.unasked) members.back()["unasked"] = true;
-    if (m.retired) members.back()["retired"] = true;
-    if (m.joining) members.back()["joining"] = true;
-    if (m.leaving) members.back()["leaving"] = true;
+Json SqlEndpoint(const api::Cluster& cluster, const std::string& name, const char* role) {
+  const Json sql = Json::array({Port("postgresql", kSqlPort)});
+  Json service = Service(
+      cluster, name, role,
+      {{kClusterLabel, cluster.name}, {kRoleLabel, role}, {kServingLabel, "true"}}, sql, false);
+  Json overlay = cluster.At("/serviceTemplate");
+  if (const Json& ports = cluster.At("/serviceTemplate/spec/ports"); ports.is_array()) {
+    overlay["spec"]["ports"] = sql;
+    for (const Json& port : ports) overlay["spec"]["ports"][0].update(port);
   }
-  Json founders = Json::array();
-  for (const Member& m : identity.founders) {
-    founders.push_back({{"id", m.id}, {"pod", m.pod}, {"zone", m.zone}});
-  }
-  Json data = {{"clusterId", identity.cluster_id},
-               {"members", members.dump()},
-               {"founders", founders.dump()},
-               {"lastMemberId", std::to_string(identity.last_id)}};
-  if (identity.app_database) data["appDatabase"] = "true";
-  return {{"apiVersion", "v1"},
-          {"kind", "ConfigMap"},
-          {"metadata", Metadata(cluster, IdentityName(cluster), "", DataIsOwned(cluster))},
-          {"data", std::move(data)}};
-}
-
-Result<Identity> ParseIdentity(const Json& config_map) {
-  try {
-    Identity identity;
-    const Json& data = config_map.at("data");
-    identity.cluster_id = data.at("clusterId").get<std::string>();
-    identity.app_database = data.value("appDatabase", "") == "true";
-    const Json members = Json::parse(data.at("members").get<std::string>());
-    for (const Json& m : members) {
-      identity.members.push_back({m.at("id").get<uint64_t>(), m.at("pod").get<std::string>(),
-                                  m.at("zone").get<std::string>(),
-                                  m.at("diskUid").get<std::string>(), m.value("replaces", 0ul),
-                                  m.value("unasked", false), m.value("retired", false),
-                                  m.value("joining", false), m.value("leaving", false)});
-      identity.last_id = std::max(identity.last_id, identity.members.back().id);
+  if (name != cluster.name) {
+    for (const char* field : {"ports", "loadBalancerIP", "externalIPs"}) {
+      overlay["spec"][field] = nullptr;
     }
-    if (data.contains("founders")) {
-      for (const Json& m : Json::parse(data["founders"].get<std::string>())) {
-        identity.founders.push_back({m.at("id").get<uint64_t>(), m.at("pod").get<std::string>(),
-                                     m.at("zone").get<std::string>(), ""});
-      }
-      identity.last_id = std::max<uint64_t>(
-          identity.last_id, std::stoull(data.at("lastMemberId").get<std::string>()));
-    } else {  // written before members could be replaced
-      identity.founders = identity.members;
-    }
-    std::set<uint64_t> ids;
-    std::set<std::string> pods;
-    for (const Member& m : identity.members) {
-      if (m.id == 0 || m.pod.empty() || !ids.insert(m.id).second || !pods.insert(m.pod).second) {
-        return Corruption("two members with one id or pod, or one without");
-      }
-    }
-    if (identity.cluster_id.size() != 36) return Corruption("its clusterId is no UUID");
-    return identity;
-  } catch (const std::exception& e) {  // of json or stoull
-    return Corruption(e.what());
   }
-}
-
-namespace {
-
-// The role logs in to the database of its own name.
-Json LoginSecret(const api::Cluster& cluster, const std::string& name, const std::string& role,
-                 const std::string& password) {
-  const std::string port = std::to_string(kSqlPort), escaped = PercentEncode(password);
-  std::string hosts;
-  for (int n = 0; n < cluster.writers; ++n) {
-    hosts += (n > 0 ? "," : "") + Host(cluster, WriterName(cluster, n)) + ":" + port;
-  }
-  Json metadata = Metadata(cluster, name, "", DataIsOwned(cluster));
-  return {{"apiVersion", "v1"},
-          {"kind", "Secret"},
-          {"metadata", std::move(metadata)},
-          {"type", "Opaque"},
-          {"stringData",
-           {{"user", role},
-            {"password", password},
-            {"host", Host(cluster, cluster.name)},
-            {"port", port},
-            {"dbname", role},
-            {"uri", "postgresql://" + role + ":" + escaped + "@" + hosts + "/" + role},
-            {"jdbc-uri", "jdbc:postgresql://" + hosts + "/" + role + "?user=" + role +
-                             "&password=" + escaped}}}};
-}
-
-}  // namespace
-
-Json SuperuserSecret(const api::Cluster& cluster, const std::string& password) {
-  return LoginSecret(cluster, SecretName(cluster), "postgres", password);
-}
-
-Json AppSecret(const api::Cluster& cluster, const std::string& password) {
-  return LoginSecret(cluster, AppSecretName(cluster), "app", password);
+  Overlay(service, overlay);
+  return service;
 }
 
 std::map<std::string, Json> Services(const api::Cluster& cluster) {
@@ -261,7 +172,7 @@ std::map<std::string, Json> Services(const api::Cluster& cluster) {
   const Json sql = Json::array({Port("postgresql", kSqlPort)});
   const Json serving = {
       {kClusterLabel, cluster.name}, {kRoleLabel, "writer"}, {kServingLabel, "true"}};
-  all[cluster.name] = Service(cluster, cluster.name, "writer", serving, sql, false);
+  all[cluster.name] = SqlEndpoint(cluster, cluster.name, "writer");
   for (int n = 0; n < cluster.writers; ++n) {
     const std::string name = WriterName(cluster, n);
     Json selector = serving;
@@ -284,23 +195,36 @@ std::map<std::string, Json> Services(const api::Cluster& cluster) {
 // All members of the identity count, also those on their way in or out: their pods have the label.
 // The identity knows of a new one before its pod is made, and of an old one until its pod goes, so
 // the number is never too low.
-std::map<std::string, Json> DisruptionBudgets(const api::Cluster& cluster,
-                                              const Identity& identity) {
+std::map<std::string, Json> DisruptionBudgets(const api::Cluster& cluster, const Identity& identity,
+                                              const std::string& open_zone) {
   std::map<std::string, Json> all;
-  for (const char* role : {"storage", "writer"}) {
-    const bool writers = std::string(role) == "writer";
-    // A budget for a single pod could never be met: a drain would wait for ever.
-    if ((writers ? cluster.writers : cluster.members) < 2) continue;
-    const int pods = writers ? cluster.writers : static_cast<int>(identity.members.size());
+  const auto add = [&](const char* role, int64_t min_available, Json except) {
     const std::string name = cluster.name + "-" + role;
-    all[name] = {
-        {"apiVersion", "policy/v1"},
-        {"kind", "PodDisruptionBudget"},
-        {"metadata", Metadata(cluster, name, role, true)},
-        {"spec",
-         {{"minAvailable", std::max(0, pods - 1)},
-          {"maxUnavailable", nullptr},  // one that was made with it must lose it
-          {"selector", {{"matchLabels", {{kClusterLabel, cluster.name}, {kRoleLabel, role}}}}}}}};
+    all[name] = {{"apiVersion", "policy/v1"},
+                 {"kind", "PodDisruptionBudget"},
+                 {"metadata", Metadata(cluster, name, role, true)},
+                 {"spec",
+                  {{"minAvailable", std::max<int64_t>(0, min_available)},
+                   {"maxUnavailable", nullptr},  // one that was made with it must lose it
+                   {"selector",
+                    {{"matchLabels", {{kClusterLabel, cluster.name}, {kRoleLabel, role}}},
+                     {"matchExpressions", std::move(except)}}}}}};
+  };
+  // A budget for a single pod could never be met: a drain would wait for ever.
+  if (cluster.hibernate) return all;
+  if (cluster.writers > 1) add("writer", cluster.writers - 1, nullptr);
+  if (cluster.members < 2) return all;
+  const auto& members = identity.members;
+  if (!open_zone.empty()) {
+    add("storage",
+        std::count_if(members.begin(), members.end(),
+                      [&](const Member& m) { return m.zone != open_zone; }),
+        Json::array({{{"key", kZoneLabel}, {"operator", "NotIn"}, {"values", {open_zone}}}}));
+  } else {
+    // Without zones any two of six may share a node, and any four are a quorum.
+    const bool two = identity.zone_key.empty() && members.size() == 6 &&
+                     std::all_of(members.begin(), members.end(), HoldsPlace);
+    add("storage", std::ssize(members) - (two ? 2 : 1), nullptr);
   }
   return all;
 }

@@ -1,12 +1,14 @@
+#include "operator/specs/pods.h"
+
 #include <algorithm>
 
 #include "operator/specs/internal.h"
+#include "operator/specs/overlay.h"
 
 namespace borealis::specs {
-namespace {
 
 std::string Listen(int port) {
-  return "0.0.0.0:" + std::to_string(port);
+  return ":" + std::to_string(port);  // IPv4 and IPv6
 }
 
 Json HttpProbe(const char* path, int initial, int period, int failures) {
@@ -25,22 +27,36 @@ Json ContainerSecurity() {
           {"capabilities", {{"drop", {"ALL"}}}}};
 }
 
-Json PodSecurity() {
-  return {{"runAsNonRoot", true},
-          {"runAsUser", 65532},
-          {"runAsGroup", 65532},
-          {"fsGroup", 65532},
-          {"fsGroupChangePolicy", "OnRootMismatch"},
-          {"seccompProfile", {{"type", "RuntimeDefault"}}}};
+Json EmptyPodSpec(bool assigned_uids) {
+  Json security = {{"runAsNonRoot", true},
+                   {"fsGroupChangePolicy", "OnRootMismatch"},
+                   {"seccompProfile", {{"type", "RuntimeDefault"}}}};
+  if (!assigned_uids) {
+    security.update({{"runAsUser", 65532}, {"runAsGroup", 65532}, {"fsGroup", 65532}});
+  }
+  return {{"securityContext", std::move(security)},
+          {"automountServiceAccountToken", false},
+          {"enableServiceLinks", false},
+          {"restartPolicy", "Always"}};
 }
 
-Json InZone(const std::string& zone) {
-  return {{"matchExpressions",
-           Json::array({{{"key", kZoneNodeLabel}, {"operator", "In"}, {"values", {zone}}}})}};
+namespace {
+
+Json InZone(const Identity& identity, const std::string& zone) {
+  return {{"key", identity.zone_key}, {"operator", "In"}, {"values", {zone}}};
+}
+
+// Restricts the pod to the zone. The terms of a node affinity are alternatives, so each of the
+// template's gets the restriction.
+void RequireZone(Json& spec, const Json& in_zone) {
+  Json& terms = spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+                    ["nodeSelectorTerms"];
+  if (terms.empty()) terms = Json::array({Json::object()});
+  for (Json& term : terms) term["matchExpressions"].push_back(in_zone);
 }
 
 // Pods of the same cluster and role rather stand on different nodes.
-Json Apart(const api::Cluster& cluster, const char* role) {
+Json Apart(const api::Cluster& cluster, const std::string& role) {
   return {{"preferredDuringSchedulingIgnoredDuringExecution",
            Json::array(
                {{{"weight", 50},
@@ -48,13 +64,6 @@ Json Apart(const api::Cluster& cluster, const char* role) {
                   {{"topologyKey", "kubernetes.io/hostname"},
                    {"labelSelector",
                     {{"matchLabels", {{kClusterLabel, cluster.name}, {kRoleLabel, role}}}}}}}}})}};
-}
-
-Json EmptyPodSpec() {
-  return {{"securityContext", PodSecurity()},
-          {"automountServiceAccountToken", false},
-          {"enableServiceLinks", false},
-          {"restartPolicy", "Always"}};
 }
 
 // What becomes of a pod whose node Kubernetes does not hear from: it is deleted after so many
@@ -68,15 +77,6 @@ Json Tolerations(int seconds) {
   return all;
 }
 
-// The hash covers the whole spec: a pod whose annotation differs from the wanted one is outdated.
-Json Finish(Json metadata, Json spec) {
-  metadata["annotations"][kHashAnnotation] = HashOf(spec.dump());
-  return {{"apiVersion", "v1"},
-          {"kind", "Pod"},
-          {"metadata", std::move(metadata)},
-          {"spec", std::move(spec)}};
-}
-
 // "1=host:port@zone", as members and writers are told.
 std::vector<std::string> MemberFlags(const api::Cluster& cluster, const char* flag,
                                      const std::vector<Member>& members) {
@@ -87,212 +87,288 @@ std::vector<std::string> MemberFlags(const api::Cluster& cluster, const char* fl
   return flags;
 }
 
+template <typename List>
+void Append(List& list, const List& more) {
+  list.insert(list.end(), more.begin(), more.end());
+}
+
+// Returns "resources" or "podTemplate" of the role, or an empty object.
+Json TemplatePart(const Revision& revision, const std::string& role, const char* part) {
+  const Json::json_pointer path((role == "storage" ? "/storage/" : "/writers/") +
+                                std::string(part));
+  return revision.templates.contains(path) ? revision.templates[path] : Json::object();
+}
+
+Json ProgramContainer(const std::string& role, const Revision& revision) {
+  const std::string program = role == "storage" ? "storage" : "writer";
+  Json container = {{"name", program},
+                    {"image", role == "storage" ? revision.images.storage : revision.images.writer},
+                    {"imagePullPolicy", revision.images.pull_policy},
+                    {"command", Json::array({"/usr/bin/borealis-" + program})},
+                    {"securityContext", ContainerSecurity()},
+                    // Kubelet then reports the end of the log when the program fails.
+                    {"terminationMessagePolicy", "FallbackToLogsOnError"}};
+  const Json resources = TemplatePart(revision, role, "resources");
+  if (!resources.empty()) container["resources"] = resources;
+  return container;
+}
+
+// Returns a pod with what members and writers share. `port` is the one that the role serves on.
+Json ServerPod(const api::Cluster& cluster, const Identity& identity, const std::string& name,
+               const std::string& zone, const Json& port, const PodInputs& inputs) {
+  const std::string role = RoleOf(cluster, name);
+  const std::string host = inputs.revision.legacy() ? "0.0.0.0" : "";
+  Json container = ProgramContainer(role, inputs.revision);
+  Append(container["command"], Json::array({"--cluster-id=" + identity.cluster_id, "--zone=" + zone,
+                                            "--listen=" + host + Listen(port["containerPort"]),
+                                            "--admin-listen=" + host + Listen(kAdminPort),
+                                            "--http-listen=" + host + Listen(kHttpPort)}));
+  if (cluster.chaos_enabled) container["command"].push_back("--chaos-enabled");
+  container["ports"] = Json::array({port,
+                                    {{"name", "admin"}, {"containerPort", kAdminPort}},
+                                    {{"name", "http"}, {"containerPort", kHttpPort}}});
+  container["volumeMounts"] = Json::array({{{"name", "tmp"}, {"mountPath", "/tmp"}}});
+  Json spec = EmptyPodSpec(inputs.assigned_uids);
+  spec["hostname"] = name;
+  spec["terminationGracePeriodSeconds"] = 30;
+  spec["containers"] = Json::array({std::move(container)});
+  spec["volumes"] = Json::array({{{"name", "tmp"}, {"emptyDir", Json::object()}}});
+  spec["affinity"] = {{"podAntiAffinity", Apart(cluster, role)}};
+  Json metadata = PodMetadata(cluster, name, inputs);
+  metadata["labels"][kZoneLabel] = zone;
+  metadata["labels"][kInstanceLabel] = name;
+  metadata["annotations"].update(RevisionAnnotations(cluster, identity, role, inputs));
+  return {{"apiVersion", "v1"},
+          {"kind", "Pod"},
+          {"metadata", std::move(metadata)},
+          {"spec", std::move(spec)}};
+}
+
+void AddExtras(Json& spec, const PodInputs& inputs) {
+  if (inputs.revision.legacy()) return;
+  const PodExtras& extras = inputs.extras;
+  Json& container = spec["containers"][0];
+  Append(container["command"], Json(extras.flags));
+  Append(container["command"], Json(extras.unhashed_flags));
+  Append(container["volumeMounts"], extras.mounts);
+  Append(container["ports"], extras.ports);
+  if (!extras.env.empty()) container["env"] = extras.env;
+  Append(spec["volumes"], extras.volumes);
+  if (!extras.init_containers.empty()) spec["initContainers"] = extras.init_containers;
+}
+
+void MountPassword(Json& spec, const std::string& name, const std::string& secret) {
+  spec["containers"][0]["volumeMounts"].push_back(
+      {{"name", name}, {"mountPath", "/etc/borealis/" + name}, {"readOnly", true}});
+  spec["volumes"].push_back(
+      {{"name", name},
+       {"secret",
+        {{"secretName", secret},
+         {"items", Json::array({{{"key", "password"}, {"path", "password"}}})}}}});
+}
+
+// Returns a name from spec.bootstrap.initdb for a command line, in which kubelet expands $(NAME).
+std::string InitialName(const api::Cluster& cluster, const char* field) {
+  const Json& initdb = cluster.At("/bootstrap/initdb");
+  std::string escaped;
+  for (const char c : initdb.is_object() ? initdb.value(field, "app") : std::string("app")) {
+    escaped.append(c == '$' ? 2 : 1, c);
+  }
+  return escaped;
+}
+
+std::vector<std::string> StorageFlags(const api::Cluster& cluster, const Identity& identity,
+                                      const Member& member, const Revision& revision) {
+  std::vector<std::string> flags = {"--member-id=" + std::to_string(member.id),
+                                    "--data-dir=/data/borealis"};
+  const bool founder = std::any_of(identity.founders.begin(), identity.founders.end(),
+                                   [&member](const Member& f) { return f.id == member.id; });
+  Append(flags, founder ? MemberFlags(cluster, "--peer=", identity.founders)
+                        : std::vector<std::string>{"--join"});
+  std::string leader_zones;
+  for (const std::string& zone : cluster.leader_zones) {
+    leader_zones += (leader_zones.empty() ? "" : ",") + zone;
+  }
+  if (!leader_zones.empty()) flags.push_back("--leader-zones=" + leader_zones);
+  (void)revision;
+  return flags;
+}
+
+std::string HashOfInputs(const Json& inputs) {
+  Json given = Json::object();
+  for (const auto& [name, value] : inputs.items()) {
+    if (!value.empty() && value != false) given[name] = value;
+  }
+  return HashOf(given.dump());
+}
+
 }  // namespace
+
+void PodExtras::Add(const PodExtras& more) {
+  urgent |= more.urgent;
+  Append(flags, more.flags);
+  Append(unhashed_flags, more.unhashed_flags);
+  for (const auto list : {&PodExtras::env, &PodExtras::volumes, &PodExtras::mounts,
+                          &PodExtras::ports, &PodExtras::init_containers}) {
+    for (const Json& item : more.*list) (this->*list).push_back(item);
+  }
+  for (const auto map : {&PodExtras::restart_inputs, &PodExtras::urgent_inputs, &PodExtras::labels,
+                         &PodExtras::annotations}) {
+    for (const auto& [key, value] : more.*map) (this->*map)[key] = value;
+  }
+}
+
+Json TemplatesOf(const api::Cluster& cluster) {
+  Json templates = Json::object();
+  for (const char* path : {"/storage/resources", "/storage/podTemplate", "/writers/resources",
+                           "/writers/podTemplate"}) {
+    if (!cluster.At(path).empty()) templates[Json::json_pointer(path)] = cluster.At(path);
+  }
+  return templates;
+}
+
+std::string RoleOf(const api::Cluster& cluster, const std::string& pod) {
+  if (WriterOrdinal(cluster, pod) < 0) return "storage";
+  return pod.starts_with(cluster.name + "-w-") ? "writer" : "reader";
+}
+
+Json RevisionAnnotations(const api::Cluster& cluster, const Identity& identity,
+                         const std::string& role, const PodInputs& inputs) {
+  const Revision& revision = inputs.revision;
+  const PodExtras extras = revision.legacy() ? PodExtras() : inputs.extras;
+  const bool member = role == "storage";
+  // The members are no input: they tell a writer that runs who came and went.
+  const Json all = {{"image", member ? revision.images.storage : revision.images.writer},
+                    {"legacy", revision.legacy()},
+                    {"resources", TemplatePart(revision, role, "resources")},
+                    {"podTemplate", TemplatePart(revision, role, "podTemplate")},
+                    {"leaderZones", member ? Json(cluster.leader_zones) : Json()},
+                    {"zones", member ? Json() : Json(ZonesOf(identity).size())},
+                    {"chaos", cluster.chaos_enabled},
+                    {"flags", extras.flags},
+                    {"env", extras.env},
+                    {"volumes", extras.volumes},
+                    {"mounts", extras.mounts},
+                    {"ports", extras.ports},
+                    {"initContainers", extras.init_containers},
+                    {"inputs", extras.restart_inputs},
+                    {"urgent", extras.urgent_inputs}};
+  return {{kHashAnnotation, HashOfInputs(all)},
+          {kUrgentHashAnnotation, HashOf(Json(extras.urgent_inputs).dump())},
+          {kVersionAnnotation, revision.version}};
+}
+
+Json PodMetadata(const api::Cluster& cluster, const std::string& name, const PodInputs& inputs) {
+  const std::string role = RoleOf(cluster, name);
+  Json pod = {{"metadata", Metadata(cluster, name, role, true)}};
+  Overlay(pod, {{"metadata",
+                 TemplatePart(inputs.revision, role, "podTemplate").value("metadata", Json())}});
+  Overlay(pod, {{"metadata",
+                 {{"labels", inputs.extras.labels}, {"annotations", inputs.extras.annotations}}}});
+  return pod["metadata"];
+}
 
 std::string MemberAddress(const api::Cluster& cluster, const Member& member) {
   return member.pod + "." + HeadlessName(cluster) + ":" + std::to_string(kFramesPort);
 }
 
 Json MemberPod(const api::Cluster& cluster, const Identity& identity, const Member& member,
-               const Images& images) {
-  std::vector<std::string> command = {"/usr/bin/borealis-storage",
-                                      "--member-id=" + std::to_string(member.id),
-                                      "--cluster-id=" + identity.cluster_id,
-                                      "--zone=" + member.zone,
-                                      "--data-dir=/data/borealis",
-                                      "--listen=" + Listen(kFramesPort),
-                                      "--admin-listen=" + Listen(kAdminPort),
-                                      "--http-listen=" + Listen(kHttpPort)};
-  const bool founder = std::any_of(identity.founders.begin(), identity.founders.end(),
-                                   [&member](const Member& f) { return f.id == member.id; });
-  const std::vector<std::string> group = founder
-                                             ? MemberFlags(cluster, "--peer=", identity.founders)
-                                             : std::vector<std::string>{"--join"};
-  command.insert(command.end(), group.begin(), group.end());
-  // Only where it is wanted: others' pods stay as they are.
-  std::string leader_zones;
-  for (const std::string& zone : cluster.leader_zones) {
-    leader_zones += (leader_zones.empty() ? "" : ",") + zone;
-  }
-  if (!leader_zones.empty()) command.push_back("--leader-zones=" + leader_zones);
-  if (cluster.chaos_enabled) command.push_back("--chaos-enabled");
-
-  Json container = {{"name", "storage"},
-                    {"image", images.storage},
-                    {"imagePullPolicy", images.pull_policy},
-                    {"command", command},
-                    {"securityContext", ContainerSecurity()},
-                    {"ports", Json::array({{{"name", "frames"}, {"containerPort", kFramesPort}},
-                                           {{"name", "admin"}, {"containerPort", kAdminPort}},
-                                           {{"name", "http"}, {"containerPort", kHttpPort}}})},
-                    {"readinessProbe", HttpProbe("/readyz", 0, 2, 2)},
-                    // It reads its log first, which takes minutes when that is large and the disk
-                    // slow. To begin again would never end.
-                    {"startupProbe", HttpProbe("/healthz", 0, 2, 43200)},
-                    {"livenessProbe", HttpProbe("/healthz", 0, 10, 12)},
-                    {"volumeMounts", Json::array({{{"name", "data"}, {"mountPath", "/data"}},
-                                                  {{"name", "tmp"}, {"mountPath", "/tmp"}}})}};
-  if (!cluster.storage_resources.empty()) container["resources"] = cluster.storage_resources;
-  Json spec = EmptyPodSpec();
-  spec["hostname"] = member.pod;
+               const PodInputs& inputs) {
+  Json pod = ServerPod(cluster, identity, member.pod, member.zone,
+                       {{"name", "frames"}, {"containerPort", kFramesPort}}, inputs);
+  pod["metadata"]["labels"][kMemberLabel] = std::to_string(member.id);
+  Json& spec = pod["spec"];
+  Json& container = spec["containers"][0];
+  Append(container["command"], Json(StorageFlags(cluster, identity, member, inputs.revision)));
+  container["readinessProbe"] = HttpProbe("/readyz", 0, 2, 2);
+  // It reads its log first, which takes minutes when that is large and the disk slow. To begin
+  // again would never end.
+  container["startupProbe"] = HttpProbe("/healthz", 0, 2, 43200);
+  container["livenessProbe"] = HttpProbe("/healthz", 0, 10, 12);
+  container["volumeMounts"].push_back({{"name", "data"}, {"mountPath", "/data"}});
   spec["subdomain"] = HeadlessName(cluster);
-  spec["terminationGracePeriodSeconds"] = 30;
-  spec["containers"] = Json::array({std::move(container)});
-  spec["volumes"] =
-      Json::array({{{"name", "data"}, {"persistentVolumeClaim", {{"claimName", DiskName(member)}}}},
-                   {{"name", "tmp"}, {"emptyDir", Json::object()}}});
-  spec["affinity"] = {{"nodeAffinity",
-                       {{"requiredDuringSchedulingIgnoredDuringExecution",
-                         {{"nodeSelectorTerms", Json::array({InZone(member.zone)})}}}}},
-                      {"podAntiAffinity", Apart(cluster, "storage")}};
-  Json metadata = Metadata(cluster, member.pod, "storage", true);
-  metadata["labels"][kMemberLabel] = std::to_string(member.id);
-  metadata["labels"][kZoneLabel] = member.zone;
-  metadata["labels"][kInstanceLabel] = member.pod;
-  Json pod = Finish(std::move(metadata), std::move(spec));
   // Nobody could take its place on another node before it has stopped on this one. Deleted during a
-  // cut, all members behind it would stop together when that heals. Not in the hash: nobody is
-  // started anew for it.
-  pod["spec"]["tolerations"] = Tolerations(-1);
+  // cut, all members behind it would stop together when that heals.
+  spec["tolerations"] = Tolerations(-1);
+  AddExtras(spec, inputs);
+  MergePodSpec(spec, TemplatePart(inputs.revision, "storage", "podTemplate").value("spec", Json()));
+  // After the template, which must move a member neither off its volume nor out of its zone.
+  spec["volumes"].push_back(
+      {{"name", "data"}, {"persistentVolumeClaim", {{"claimName", DiskName(member)}}}});
+  if (!identity.zone_key.empty()) RequireZone(spec, InZone(identity, member.zone));
   return pod;
 }
 
-Json WriterPod(const api::Cluster& cluster, const Identity& identity, int ordinal,
-               const Images& images, int64_t rank) {
-  const std::string name = WriterName(cluster, ordinal);
+Json WriterPod(const api::Cluster& cluster, const Identity& identity, const std::string& name,
+               const PodInputs& inputs, int64_t rank) {
   // Writers go round the zones that hold members.
   const std::vector<std::string> zones = ZonesOf(identity);
-  const std::string zone = zones.empty() ? "" : zones[static_cast<size_t>(ordinal) % zones.size()];
-  std::vector<std::string> command = {"/usr/bin/borealis-writer", "--name=" + name,
-                                      "--cluster-id=" + identity.cluster_id, "--zone=" + zone};
-  command.insert(command.end(),
-                 {"--listen=" + Listen(kSqlPort), "--admin-listen=" + Listen(kAdminPort),
-                  "--http-listen=" + Listen(kHttpPort), "--superuser=postgres",
-                  "--superuser-password-file=/etc/borealis/superuser/password"});
-  if (identity.app_database) {
-    command.insert(command.end(), {"--initial-database=app", "--initial-owner=app",
-                                   "--initial-owner-password-file=/etc/borealis/app/password"});
+  const auto ordinal = static_cast<size_t>(WriterOrdinal(cluster, name));
+  const std::string zone = zones.empty() ? "" : zones[ordinal % zones.size()];
+  Json pod = ServerPod(cluster, identity, name, zone,
+                       {{"name", "postgresql"}, {"containerPort", kSqlPort}}, inputs);
+  Json& spec = pod["spec"];
+  Json& container = spec["containers"][0];
+  Json& command = container["command"];
+  Append(command, Json::array({"--name=" + name, "--superuser=postgres",
+                               "--superuser-password-file=/etc/borealis/superuser/password"}));
+  MountPassword(spec, "superuser", SecretName(cluster));
+  if (identity.app_database && !inputs.revision.legacy()) {
+    Append(command, Json::array({"--initial-database=" + InitialName(cluster, "database"),
+                                 "--initial-owner=" + InitialName(cluster, "owner"),
+                                 "--initial-owner-password-file=/etc/borealis/app/password"}));
+    MountPassword(spec, "app", AppSecretName(cluster));
   }
-  if (cluster.chaos_enabled) command.push_back("--chaos-enabled");
-
-  Json container = {
-      {"name", "writer"},
-      {"image", images.writer},
-      {"imagePullPolicy", images.pull_policy},
-      {"command", command},
-      {"securityContext", ContainerSecurity()},
-      {"ports", Json::array({{{"name", "postgresql"}, {"containerPort", kSqlPort}},
-                             {{"name", "admin"}, {"containerPort", kAdminPort}},
-                             {{"name", "http"}, {"containerPort", kHttpPort}}})},
-      {"readinessProbe", HttpProbe("/readyz", 0, 1, 2)},
-      {"livenessProbe", HttpProbe("/healthz", 30, 10, 12)},
-      {"volumeMounts",
-       Json::array(
-           {{{"name", "superuser"}, {"mountPath", "/etc/borealis/superuser"}, {"readOnly", true}},
-            {{"name", "tmp"}, {"mountPath", "/tmp"}}})}};
-  if (!cluster.writer_resources.empty()) container["resources"] = cluster.writer_resources;
-  Json spec = EmptyPodSpec();
-  spec["hostname"] = name;
-  spec["terminationGracePeriodSeconds"] = 30;
-  spec["containers"] = Json::array({std::move(container)});
-  spec["volumes"] =
-      Json::array({{{"name", "superuser"},
-                    {"secret",
-                     {{"secretName", SecretName(cluster)},
-                      {"items", Json::array({{{"key", "password"}, {"path", "password"}}})}}}},
-                   {{"name", "tmp"}, {"emptyDir", Json::object()}}});
-  if (identity.app_database) {
-    spec["containers"][0]["volumeMounts"].push_back(
-        {{"name", "app"}, {"mountPath", "/etc/borealis/app"}, {"readOnly", true}});
-    spec["volumes"].push_back(
-        {{"name", "app"},
-         {"secret",
-          {{"secretName", AppSecretName(cluster)},
-           {"items", Json::array({{{"key", "password"}, {"path", "password"}}})}}}});
-  }
+  Append(command, Json(MemberFlags(cluster, "--member=", identity.members)));
+  container["readinessProbe"] = HttpProbe("/readyz", 0, 1, 2);
+  container["livenessProbe"] = HttpProbe("/healthz", 30, 10, 12);
   // Preferred, not required: with its zone gone a writer runs elsewhere.
-  spec["affinity"] = {{"podAntiAffinity", Apart(cluster, "writer")}};
-  if (!zone.empty()) {
+  if (!zone.empty() && !identity.zone_key.empty()) {
+    const Json preference = {{"matchExpressions", Json::array({InZone(identity, zone)})}};
     spec["affinity"]["nodeAffinity"] = {
         {"preferredDuringSchedulingIgnoredDuringExecution",
-         Json::array({{{"weight", 100}, {"preference", InZone(zone)}}})}};
+         Json::array({{{"weight", 100}, {"preference", preference}}})}};
   }
   // A writer holds no data: it moves off a lost node soon.
   spec["tolerations"] = Tolerations(15);
-  Json metadata = Metadata(cluster, name, "writer", true);
-  metadata["labels"][kZoneLabel] = zone;
-  metadata["labels"][kInstanceLabel] = name;
-  Json pod = Finish(std::move(metadata), std::move(spec));
-  // Not in the hash: the members tell a writer that runs who came and went.
-  Json& words = pod["spec"]["containers"][0]["command"];
-  for (const std::string& flag : MemberFlags(cluster, "--member=", identity.members)) {
-    words.push_back(flag);
-  }
+  AddExtras(spec, inputs);
   if (rank > 0) {
-    words.push_back("--rank=" + std::to_string(rank));
+    command.push_back("--rank=" + std::to_string(rank));
     pod["metadata"]["annotations"][kRankAnnotation] = std::to_string(rank);
   }
+  MergePodSpec(spec, TemplatePart(inputs.revision, "writer", "podTemplate").value("spec", Json()));
   return pod;
 }
 
-std::string ChaosJobName(const api::ChaosTest& test) {
-  return test.name + "-chaos";
+std::string PreflightName(const api::Cluster& cluster) {
+  return cluster.name + "-preflight";
 }
 
-Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const ChaosPlan& plan,
-              const Images& images) {
-  std::string writers, faults;
-  for (const std::string& writer : plan.writers) {
-    writers +=
-        (writers.empty() ? "" : ",") + writer + "=" + writer + ":" + std::to_string(kSqlPort);
+Json PreflightPod(const api::Cluster& cluster, const PodInputs& inputs) {
+  Json spec = EmptyPodSpec(inputs.assigned_uids);
+  spec["restartPolicy"] = "Never";
+  spec["terminationGracePeriodSeconds"] = 1;
+  const Json least = {{"cpu", "100m"}, {"memory", "128Mi"}};  // a quota may demand resources
+  for (const std::string role : {"storage", "writer"}) {
+    Json container = ProgramContainer(role, inputs.revision);
+    container["command"].push_back("--help");
+    container["resources"] = {{"requests", least}, {"limits", least}};
+    spec["containers"].push_back(std::move(container));
+    // It needs the credentials and the nodes of the real pods, and nothing else of their templates.
+    const Json overlay = TemplatePart(inputs.revision, role, "podTemplate").value("spec", Json());
+    for (const char* field : {"imagePullSecrets", "serviceAccountName", "tolerations",
+                              "nodeSelector", "securityContext"}) {
+      const bool replaces = overlay.contains(field) && !overlay[field].is_array();
+      if (replaces && role == "writer") continue;
+      if (overlay.contains(field)) MergePodSpec(spec, {{field, overlay[field]}});
+    }
   }
-  for (const api::Fault& fault : test.faults) {
-    faults += (faults.empty() ? "" : ",") + std::to_string(fault.at_seconds) + "s:" + fault.name;
-  }
-  // Tables of an earlier test stay untouched.
-  const std::string prefix = "chaos_" + HashOf(test.uid).substr(0, 8);
-  std::vector<std::string> command = {"/usr/bin/borealis-chaos",
-                                      "--writers=" + writers,
-                                      "--password-file=/etc/borealis/superuser/password",
-                                      "--workload=Bank",
-                                      "--clients=" + std::to_string(test.clients),
-                                      "--accounts=" + std::to_string(test.accounts),
-                                      "--duration=" + std::to_string(test.duration_seconds) + "s",
-                                      "--table-prefix=" + prefix,
-                                      "--http-listen=" + Listen(kHttpPort),
-                                      "--result-file=/dev/termination-log"};
-  if (!faults.empty()) command.push_back("--faults=" + faults);
-  Json probe = HttpProbe("/readyz", 0, 1, 1);
-  Json container = {{"name", "chaos"},
-                    {"image", images.chaos},
-                    {"imagePullPolicy", images.pull_policy},
-                    {"command", command},
-                    {"securityContext", ContainerSecurity()},
-                    {"readinessProbe", std::move(probe)},
-                    {"terminationMessagePolicy", "FallbackToLogsOnError"},
-                    {"volumeMounts", Json::array({{{"name", "superuser"},
-                                                   {"mountPath", "/etc/borealis/superuser"},
-                                                   {"readOnly", true}}})}};
-  Json pod = EmptyPodSpec();
-  pod["restartPolicy"] = "Never";
-  pod["terminationGracePeriodSeconds"] = 2;
-  pod["containers"] = Json::array({std::move(container)});
-  pod["volumes"] =
-      Json::array({{{"name", "superuser"},
-                    {"secret",
-                     {{"secretName", SecretName(cluster)},
-                      {"items", Json::array({{{"key", "password"}, {"path", "password"}}})}}}}});
-  Json metadata = Metadata(cluster, ChaosJobName(test), "chaos", false);
-  metadata["labels"]["borealisdb.io/chaos-test"] = test.name;
-  metadata["ownerReferences"] = OwnerReferences("ChaosTest", test.name, test.uid);
-  const Json labels = metadata["labels"];
-  return {{"apiVersion", "batch/v1"},
-          {"kind", "Job"},
+  Json metadata = Metadata(cluster, PreflightName(cluster), "preflight", true);
+  metadata["annotations"][kHashAnnotation] = HashOf(spec.dump());
+  return {{"apiVersion", "v1"},
+          {"kind", "Pod"},
           {"metadata", std::move(metadata)},
-          {"spec",
-           {{"backoffLimit", 0},
-            {"activeDeadlineSeconds", test.duration_seconds + 300},
-            {"template", {{"metadata", {{"labels", labels}}}, {"spec", std::move(pod)}}}}}};
+          {"spec", std::move(spec)}};
 }
 
 }  // namespace borealis::specs

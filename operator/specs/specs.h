@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "operator/api/cluster.h"
@@ -16,7 +17,8 @@ using api::Json;
 constexpr char kManagedBy[] = "borealis-operator";
 constexpr char kManagedSelector[] = "app.kubernetes.io/managed-by=borealis-operator";
 constexpr char kClusterLabel[] = "borealisdb.io/cluster";
-constexpr char kRoleLabel[] = "borealisdb.io/role";  // writer | storage | chaos
+constexpr char kRoleLabel[] =
+    "borealisdb.io/role";  // writer | reader | storage | chaos | preflight
 constexpr char kZoneLabel[] = "borealisdb.io/zone";
 constexpr char kServingLabel[] = "borealisdb.io/serving";
 constexpr char kInstanceLabel[] = "borealisdb.io/instance";
@@ -25,6 +27,11 @@ constexpr char kClusterIdLabel[] = "borealisdb.io/cluster-id";
 // "true": a volume of a member that is no more, and that the operator could not have removed.
 constexpr char kLeftLabel[] = "borealisdb.io/left";
 constexpr char kHashAnnotation[] = "borealisdb.io/pod-hash";
+// Covers the inputs whose change does not wait for a maintenance window.
+constexpr char kUrgentHashAnnotation[] = "borealisdb.io/urgent-hash";
+constexpr char kVersionAnnotation[] = "borealisdb.io/version";  // missing on pods of release 0.1
+// Lists the fields that came from the resource, so that they can be removed again (overlay.h).
+constexpr char kAppliedAnnotation[] = "borealisdb.io/applied";
 constexpr char kDrainAnnotation[] = "borealisdb.io/drain-started";
 constexpr char kRankAnnotation[] = "borealisdb.io/rank";  // of a writer's pod
 constexpr char kZoneNodeLabel[] = "topology.kubernetes.io/zone";
@@ -37,7 +44,27 @@ constexpr char kDiskByLabels[] = "by-labels";
 struct Images {
   std::string storage, writer, chaos;
   std::string pull_policy = "IfNotPresent";
+  friend bool operator==(const Images&, const Images&) = default;
 };
+
+constexpr char kOwnVersion[] = "0.2";  // of the images that the operator's flags name
+// Orders releases by their first two numbers. Patch releases share all formats.
+std::pair<int, int> ReleaseOf(const std::string& version);
+
+// What a cluster's pods are made from. It belongs to the cluster, not to the operator.
+struct Revision {
+  std::string version;  // empty: not recorded yet
+  Images images;
+  Json templates = {};  // TemplatesOf()
+
+  // Release 0.1 takes none of the later flags, and cannot run beside a later release.
+  bool legacy() const { return ReleaseOf(version) < std::pair(0, 2); }
+  bool operator==(const Revision& other) const {
+    return version == other.version && images == other.images && templates == other.templates;
+  }
+};
+// Returns the parts of the spec that can keep a pod from running: resources and pod templates.
+Json TemplatesOf(const api::Cluster& cluster);
 
 // One storage member for its whole life: the id, the zone and the disk are never another's.
 struct Member {
@@ -51,6 +78,7 @@ struct Member {
   bool retired = false;  // has no part any more: its pod and disk are on their way out
   bool joining = false;  // is to be one more; holds no place before it votes
   bool leaving = false;  // is to be one less; holds its place until the others go on without it
+  std::string volume = {};  // the PersistentVolume that its PVC is bound to
 };
 
 // What was decided once and must never be decided again; kept in the ConfigMap <cluster>-identity.
@@ -62,6 +90,16 @@ struct Identity {
   uint64_t last_id = 0;  // the highest that was ever given
   // The cluster began with the database `app` and its owner. Those of release 0.1 did not.
   bool app_database = false;
+  std::string app_secret;  // the Secret of that owner, if <cluster>-app was taken
+  // The node label that the members' zones are values of. Empty: the zones are only names.
+  std::string zone_key = kZoneNodeLabel;
+  Revision revision;        // version and images; the templates are the spec's
+  Revision previous;        // the one before it, for going back
+  Revision last_good;       // the last that all pods were ready with
+  int64_t good_since = 0;   // when that was first true of its version
+  std::string min_version;  // the oldest release that can read the volumes
+  // The cluster id before the last ForceBootstrap, and the uid of that operation.
+  std::string former_cluster_id, bootstrap_uid;
 };
 
 // Replacing a member goes through these states, each written before what follows from it:
@@ -105,7 +143,8 @@ std::string WriterName(const api::Cluster& cluster, int ordinal);
 std::string DiskName(const Member& member);
 // host:port of its frames.
 std::string MemberAddress(const api::Cluster& cluster, const Member& member);
-// -1 when the name is none of the cluster's writers'.
+std::string ReaderName(const api::Cluster& cluster, int ordinal);
+// Returns the number of a writer's or reader's pod, or -1 for any other name.
 int WriterOrdinal(const api::Cluster& cluster, const std::string& pod);
 
 // The members of a new cluster: ids from 1, `members / zones` in each zone, in the zones' order.
@@ -117,25 +156,26 @@ Result<Identity> ParseIdentity(const Json& config_map);
 Json SuperuserSecret(const api::Cluster& cluster, const std::string& password);
 // Returns the Secret of the role `app`, which owns the database `app`; its keys are the same.
 Json AppSecret(const api::Cluster& cluster, const std::string& password);
+
+Json OwnerReferences(const std::string& kind, const std::string& name, const std::string& uid);
+// Returns the metadata of an object of the cluster, with spec.inheritedMetadata. If `owned`,
+// Kubernetes deletes the object with the cluster's resource.
+Json Metadata(const api::Cluster& cluster, const std::string& name, const std::string& role,
+              bool owned);
+// Returns the annotations that keep Argo CD from pruning an object without an owner.
+Json KeepAnnotations();
+bool DataIsOwned(const api::Cluster& cluster);
+
+// Returns a Service for SQL on the serving pods of a role, with spec.serviceTemplate. Only the
+// cluster endpoint gets the template's ports and addresses, which no two Services can share.
+Json SqlEndpoint(const api::Cluster& cluster, const std::string& name, const char* role);
 // All Services, by name: cluster, headless, one for each writer.
 std::map<std::string, Json> Services(const api::Cluster& cluster);
-// Of the members and of the writers: one at a time may be evicted.
-std::map<std::string, Json> DisruptionBudgets(const api::Cluster& cluster,
-                                              const Identity& identity);
+// Of the members and of the writers: one at a time may be evicted. All members of `open_zone` may,
+// and then no other.
+std::map<std::string, Json> DisruptionBudgets(const api::Cluster& cluster, const Identity& identity,
+                                              const std::string& open_zone = "");
 Json Disk(const api::Cluster& cluster, const Identity& identity, const Member& member);
-Json MemberPod(const api::Cluster& cluster, const Identity& identity, const Member& member,
-               const Images& images);
-// `rank`: above that of every pod before it which had this writer's name (docs/design/
-// exactly-once.md, "Ids"). Not in the hash, and 0 where only that counts.
-Json WriterPod(const api::Cluster& cluster, const Identity& identity, int ordinal,
-               const Images& images, int64_t rank = 0);
-
-struct ChaosPlan {
-  std::vector<std::string> writers;  // pod names
-};
-Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const ChaosPlan& plan,
-              const Images& images);
-std::string ChaosJobName(const api::ChaosTest& test);
 
 // FNV-1a of the text, 16 hex digits.
 std::string HashOf(const std::string& text);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "operator/specs/pods.h"
+
 namespace borealis::specs {
 namespace {
 
@@ -11,6 +13,7 @@ constexpr size_t kLabelMax = 63;
 std::vector<Member> Plan(const std::string& name, const std::vector<std::string>& zones) {
   api::Cluster cluster;
   cluster.name = name;
+  cluster.members = 6;
   return PlanMembers(cluster, zones);
 }
 
@@ -58,6 +61,7 @@ TEST(SpecsTest, AReplacementsNameIsAHostNameToo) {
 TEST(SpecsTest, AMemberStaysWhenItsNodeIsNotHeardFrom) {
   api::Cluster cluster;
   cluster.name = "shop";
+  cluster.members = 6;
   Identity identity;
   identity.members = identity.founders = PlanMembers(cluster, {"a", "b", "c"});
   std::string taints;
@@ -73,13 +77,39 @@ TEST(SpecsTest, AMemberStaysWhenItsNodeIsNotHeardFrom) {
 TEST(SpecsTest, AWritersRankIsNoReasonToStartItAnew) {
   api::Cluster cluster;
   cluster.name = "shop";
-  const Json plain = WriterPod(cluster, {}, 0, {}), ranked = WriterPod(cluster, {}, 0, {}, 7);
+  const Json plain = WriterPod(cluster, {}, "shop-w-0", {}),
+             ranked = WriterPod(cluster, {}, "shop-w-0", {}, 7);
   const auto annotation = [](const Json& pod, const char* name) {
     return pod["metadata"]["annotations"].value(name, "");
   };
   EXPECT_EQ(annotation(plain, kHashAnnotation), annotation(ranked, kHashAnnotation));
   EXPECT_EQ(annotation(ranked, kRankAnnotation), "7");
   EXPECT_EQ(ranked["spec"]["containers"][0]["command"].back(), "--rank=7");
+}
+
+TEST(SpecsTest, ATemplateIsMergedByNameAndCannotMoveAMemberOutOfItsZone) {
+  api::Cluster cluster;
+  cluster.name = "shop";
+  cluster.members = 3;
+  cluster.spec = Json::parse(R"({"storage": {"podTemplate": {"spec": {
+    "securityContext": {"runAsUser": 7}, "tolerations": [{"key": "db"}],
+    "containers": [{"name": "proxy"}, {"name": "storage", "env": [{"name": "A"}]}],
+    "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution":
+      {"nodeSelectorTerms": [{"matchExpressions": [{"key": "ssd"}]}, {}]}}}}}}})");
+  Identity identity;
+  identity.members = identity.founders = PlanMembers(cluster, {"a", "b", "c"});
+  const PodInputs inputs{.revision = {"0.2", {"s", "w", ""}, TemplatesOf(cluster)},
+                         .assigned_uids = true};
+  Json spec = MemberPod(cluster, identity, identity.members[1], inputs)["spec"];
+  EXPECT_EQ(spec["securityContext"]["runAsUser"], 7);
+  EXPECT_FALSE(spec["securityContext"].contains("fsGroup"));
+  EXPECT_EQ(spec["tolerations"].size(), 3u);
+  EXPECT_EQ(spec["containers"][0]["image"], "s");
+  EXPECT_EQ(spec["containers"][0]["env"][0]["name"], "A");
+  EXPECT_EQ(spec["containers"][1]["name"], "proxy");
+  const Json terms = spec["affinity"]["nodeAffinity"].front()["nodeSelectorTerms"];
+  ASSERT_EQ(terms.size(), 2u);
+  for (const Json& term : terms) EXPECT_EQ(term["matchExpressions"].back()["values"][0], "b");
 }
 
 TEST(SpecsTest, APasswordStandsEscapedInUris) {

@@ -188,7 +188,7 @@ Next Begin(Test& t) {
     return t.Say("Error", "faults need spec.chaos.enabled: true in the MultiMasterCluster " +
                               t.test.cluster);
   }
-  if (kube::TextAt(cluster_json, {"status", "summary"}) != "ready") {
+  if (!ClusterIsReady(cluster_json)) {
     return t.Say("Pending", "waiting until " + t.test.cluster + " is Ready", 1);
   }
   specs::ChaosPlan plan;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "operator/reconcile/context.h"
+#include "operator/specs/chaos.h"
 
 namespace borealis::reconcile {
 

@@ -65,13 +65,17 @@ class RecordingNodes final : public nodes::Nodes {
 class ChaosTestTest : public ::testing::Test {
  protected:
   void Cluster(bool chaos) {
-    ASSERT_TRUE(api_.Create(kube::MultiMasterClusters(),
-                            {{"metadata", {{"name", "shop"}, {"namespace", "ns"}}},
-                             {"spec",
-                              {{"chaos", {{"enabled", chaos}}},
-                               {"storage", {{"members", 3}, {"size", "1Gi"}}}}},
-                             {"status", {{"summary", "ready"}}}})
-                    .ok());
+    ASSERT_TRUE(
+        api_.Create(kube::MultiMasterClusters(),
+                    {{"metadata", {{"name", "shop"}, {"namespace", "ns"}}},
+                     {"spec",
+                      {{"chaos", {{"enabled", chaos}}},
+                       {"storage", {{"members", 3}, {"size", "1Gi"}}}}},
+                     {"status",
+                      Json::parse(
+                          R"({"observedGeneration": 1, "conditions": [{"type": "Ready", "status":
+          "True"}]})")}})
+            .ok());
     for (int n = 1; n <= 3; ++n) Pod("shop-m-" + std::to_string(n), "storage", n);
     Pod("shop-w-0", "writer", 4);
   }

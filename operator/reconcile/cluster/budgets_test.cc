@@ -23,6 +23,19 @@ TEST_F(BudgetsTest, OneMemberAtATimeMayBeEvictedWhateverTheNumberOfWriters) {
   }
 }
 
+TEST_F(BudgetsTest, TheRestOfAZoneMayGoWhileTheOtherFourAreReady) {
+  Healthy();
+  nodes_.beats["shop-storage-zone-b-0"].ready = false;
+  Settle();
+  EXPECT_EQ(Budget("shop-storage")["minAvailable"], 4);
+  EXPECT_EQ(Budget("shop-storage")["selector"]["matchExpressions"].dump(),
+            R"([{"key":"borealisdb.io/zone","operator":"NotIn","values":["zone-b"]}])");
+  nodes_.beats["shop-storage-zone-c-0"].ready = false;
+  Settle();
+  EXPECT_EQ(Budget("shop-storage")["minAvailable"], 5);
+  EXPECT_FALSE(Budget("shop-storage")["selector"].contains("matchExpressions"));
+}
+
 TEST_F(BudgetsTest, ABudgetOfAnEarlierVersionIsMended) {
   Healthy();
   ASSERT_TRUE(api_.Patch(kube::PodDisruptionBudgets(), "ns", "shop-storage",

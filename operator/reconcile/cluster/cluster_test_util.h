@@ -90,6 +90,9 @@ class ClusterTest : public ::testing::Test {
                             {{"metadata", {{"name", "shop"}, {"namespace", "ns"}}}, {"spec", spec}})
                     .ok());
   }
+  void Spec(const Json& spec) {
+    ASSERT_TRUE(api_.Patch(kube::MultiMasterClusters(), "ns", "shop", {{"spec", spec}}, {}).ok());
+  }
   void Scale(int writers) {
     ASSERT_TRUE(api_.Patch(kube::MultiMasterClusters(), "ns", "shop",
                            {{"spec", {{"writers", {{"replicas", writers}}}}}}, {})

@@ -7,9 +7,6 @@ namespace {
 
 class OwnershipTest : public ClusterTest {
  protected:
-  void Spec(const Json& spec) {
-    ASSERT_TRUE(api_.Patch(kube::MultiMasterClusters(), "ns", "shop", {{"spec", spec}}, {}).ok());
-  }
   // Of the objects that hold the cluster's data, those that the garbage collector would take.
   int Owned() {
     int owned = 0;
@@ -220,7 +217,8 @@ TEST_F(RefusedTest, AnErrorWithOneObjectKeepsNoOtherFromBeingMade) {
 TEST_F(RefusedTest, WhilePodsAreRefusedNoneIsDeletedThatMayComeRound) {
   api_.Refuse(kube::Pods(), borealis::Status(Code::kUnauthenticated, "HTTP 403 Forbidden: policy"));
   Lose("shop-storage-zone-b-0");
-  const Json container = {{"state", {{"waiting", {{"reason", "CrashLoopBackOff"}}}}}};
+  const Json container = {{"name", "writer"},
+                          {"state", {{"waiting", {{"reason", "CrashLoopBackOff"}}}}}};
   const auto set = [this](const std::string& pod, const Json& status) {
     ASSERT_TRUE(api_.Patch(kube::Pods(), "ns", pod, {{"status", status}}, {}).ok());
   };

@@ -31,18 +31,19 @@ class HealTest : public ClusterTest {
     SetStatus(pod, {{"conditions", Json::array({condition})}});
   }
   void SetWaiting(const std::string& pod, const std::string& reason, int exit_code = 0) {
-    const Json container = {{"state", {{"waiting", {{"reason", reason}}}}},
+    const Json container = {{"name", "storage"},
+                            {"state", {{"waiting", {{"reason", reason}}}}},
                             {"lastState", {{"terminated", {{"exitCode", exit_code}}}}}};
     SetStatus(pod, {{"containerStatuses", Json::array({container})}});
   }
   void Silence(const std::string& pod, int seconds) {
     nodes_.beats[pod].silence = std::chrono::seconds(seconds);
   }
-  // Runs of an operator that has another image for the members and writers.
+  // Changes the spec of all pods, and runs.
   void Roll(int runs) {
-    ClusterReconciler other(
-        Context{api_, reader_, nodes_, events_, world_.clock(), random_, {"s2", "w2", "c"}, {}});
-    for (int i = 0; i < runs; ++i) last_ = other.Reconcile("ns", "shop");
+    const Json resources = {{"resources", {{"requests", {{"cpu", "2"}}}}}};
+    Spec({{"storage", resources}, {"writers", resources}});
+    Settle(runs);
   }
 };
 

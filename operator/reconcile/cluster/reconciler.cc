@@ -1,6 +1,7 @@
 #include "operator/reconcile/cluster/reconciler.h"
 
 #include "operator/reconcile/cluster/run.h"
+#include "operator/reconcile/operation/reconciler.h"
 
 namespace borealis::reconcile {
 namespace {
@@ -11,6 +12,24 @@ struct Task {
   bool stops = true;  // the tasks behind it do not run unless it completes
 };
 
+// Runs one hook of all features, and returns the first outcome that is not Complete.
+Outcome RunHooks(Run& run, Outcome (*Feature::*hook)(Run&)) {
+  Outcome first;
+  for (const Feature& feature : Features()) {
+    if (feature.*hook == nullptr) continue;
+    Outcome outcome = (feature.*hook)(run);
+    outcome.status = outcome.status.WithContext(feature.name);
+    if (first.kind == Outcome::Kind::kComplete) first = std::move(outcome);
+  }
+  return first;
+}
+
+Outcome PrepareFeatures(Run& run) {
+  Outcome outcome = RunHooks(run, &Feature::prepare);
+  run.prepared = outcome.kind == Outcome::Kind::kComplete;
+  return outcome;
+}
+
 // The reconciler's table of contents. First what must work whatever else is wrong: a writer that
 // hangs leaves the endpoints also while the identity is gone. Nothing waits for what cannot be
 // made: while a quota refuses one member's volume, the others are healed, and the spec can be taken
@@ -19,28 +38,22 @@ constexpr Task kTasks[] = {
     {"nodes", WatchNodes, false},
     {"serving", LabelServing, false},
     {"ownership", EnsureOwnership, false},
+    {"adjust", [](Run& run) { return RunHooks(run, &Feature::adjust); }},
     {"identity", EnsureIdentity},
-    {"secret", EnsureSecret, false},
+    {"revision", ChooseRevision},
+    {"hibernate", Hibernate},
+    {"prepare", PrepareFeatures, false},
     {"services", EnsureServices, false},
+    {"adopt", AdoptPods, false},
     {"members", EnsureMembers, false},
     {"writers", EnsureWriters, false},
     {"replace member", ReplaceMember, false},
     {"resize storage", ResizeStorage, false},
-    {"heal", Heal, false},
-    {"scale down", ScaleDown},
-    {"rollout", Rollout},
+    {"diagnose", Diagnose, false},
+    {"act", [](Run& run) { return RunHooks(run, &Feature::act); }, false},
+    {"disrupt", Disrupt, false},
+    {"good revision", RecordGoodRevision, false},
 };
-
-std::map<std::string, Json> Mine(const Run& run, const kube::Resource& resource) {
-  std::map<std::string, Json> mine;
-  for (Json& object : run.context.reader.List(resource, run.cluster.ns)) {
-    if (kube::Label(object, specs::kClusterLabel) != run.cluster.name) continue;
-    // The name first: json's assignment takes its operand by value, before the left side.
-    const std::string name = kube::Name(object);
-    mine[name] = std::move(object);
-  }
-  return mine;
-}
 
 Outcome RunTasks(Run& run) {
   Outcome first;
@@ -54,22 +67,102 @@ Outcome RunTasks(Run& run) {
   return first;
 }
 
-}  // namespace
-
-bool PodReady(const Json& pod) {
-  for (const Json& condition : kube::At(pod, {"status", "conditions"})) {
-    if (kube::TextAt(condition, {"type"}) == "Ready") {
-      return kube::TextAt(condition, {"status"}) == "True" && !kube::BeingDeleted(pod);
-    }
-  }
-  return false;
+Outcome RunPaused(Run& run) {
+  run.WaitFor({"Paused", Severity::kProgress}, "spec.paused is true: nothing is changed",
+              "set spec.paused to false");
+  run.identity_object =
+      run.context.reader.Get(kube::ConfigMaps(), run.cluster.ns, specs::IdentityName(run.cluster));
+  const auto identity = specs::ParseIdentity(run.identity_object);
+  if (identity.ok()) run.identity = *identity;
+  run.cluster.app_secret = run.identity.app_secret;
+  StopClock(run);
+  WatchNodes(run);
+  const Outcome outcome = EnsureOwnership(run);
+  return outcome.kind == Outcome::Kind::kComplete ? Outcome::Wait() : outcome;
 }
 
-std::string AdminAddress(const Json& pod) {
-  const std::string ip = kube::TextAt(pod, {"status", "podIP"});
-  if (ip.empty()) return "";
-  return (ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":" +
-         std::to_string(specs::kAdminPort);
+std::vector<std::string> ClusterOfOperation(const Json& operation) {
+  return {kube::TextAt(operation, {"spec", "clusterRef", "name"})};
+}
+
+std::vector<Watched> ClusterWatches(const Context& context) {
+  // Nodes and storage classes matter to a cluster only while it waits for something.
+  const auto waiting = [&reader = context.reader](const Json&) {
+    std::vector<std::string> keys;
+    for (const Json& cluster : reader.List(kube::MultiMasterClusters(), "")) {
+      if (!ClusterIsReady(cluster))
+        keys.push_back(kube::Namespace(cluster) + "/" + kube::Name(cluster));
+    }
+    return keys;
+  };
+  std::vector<Watched> watches = {{&kube::Nodes(), "", "", waiting},
+                                  {&kube::StorageClasses(), "", "", waiting},
+                                  {&kube::ClusterOperations(), "", "", ClusterOfOperation}};
+  for (const kube::Resource* owned :
+       {&kube::Pods(), &kube::PersistentVolumeClaims(), &kube::Services(), &kube::ConfigMaps(),
+        &kube::PodDisruptionBudgets()}) {
+    watches.push_back({owned, specs::kManagedSelector, specs::kClusterLabel});
+  }
+  for (const Feature& feature : Features()) {
+    watches.insert(watches.end(), feature.watches.begin(), feature.watches.end());
+  }
+  return watches;
+}
+
+std::vector<Reference> ClusterReferences(const Json& cluster) {
+  std::vector<Reference> all;
+  for (const Feature& feature : Features()) {
+    if (feature.references == nullptr) continue;
+    for (Reference& reference : feature.references(cluster)) all.push_back(std::move(reference));
+  }
+  return all;
+}
+
+}  // namespace
+
+Controller ClusterController(const Context& context) {
+  const auto clusters = std::make_shared<ClusterReconciler>(context);
+  const auto operations = std::make_shared<OperationReconciler>(context);
+  const auto reconcile = [clusters, operations, &reader = context.reader](const std::string& ns,
+                                                                          const std::string& name) {
+    Next next = clusters->Reconcile(ns, name);
+    for (const Json& operation : reader.List(kube::ClusterOperations(), ns)) {
+      if (ClusterOfOperation(operation).front() != name) continue;
+      const Next step = operations->Reconcile(ns, kube::Name(operation));
+      if (next.status.ok()) next.status = step.status;
+      next.again = std::min(next.again, std::max(step.again, env::Duration(100'000)));
+    }
+    return next;
+  };
+  return {.name = "cluster",
+          .kind = &kube::MultiMasterClusters(),
+          .reconcile = reconcile,
+          .references = ClusterReferences,
+          .watches = ClusterWatches(context),
+          .follows_heartbeats = true};
+}
+
+std::map<std::string, Json> ObjectsOf(const Run& run, const kube::Resource& resource) {
+  std::map<std::string, Json> mine;
+  for (Json& object : run.context.reader.OfCluster(resource, run.cluster.ns, run.cluster.name)) {
+    // The name first: json's assignment takes its operand by value, before the left side.
+    const std::string name = kube::Name(object);
+    mine[name] = std::move(object);
+  }
+  return mine;
+}
+
+std::vector<std::pair<api::ClusterOperation, Json>> RunningOperations(const Run& run,
+                                                                      api::OperationType type) {
+  std::vector<std::pair<api::ClusterOperation, Json>> running;
+  for (const Json& object : run.context.reader.List(kube::ClusterOperations(), run.cluster.ns)) {
+    if (kube::TextAt(object, {"status", "phase"}) != "Running") continue;
+    const auto operation = api::ParseClusterOperation(object);
+    if (operation.ok() && operation->cluster == run.cluster.name && operation->type == type) {
+      running.emplace_back(*operation, kube::At(object, {"status"}));
+    }
+  }
+  return running;
 }
 
 Status Run::DeletePod(const Json& pod, int grace_seconds) {
@@ -103,28 +196,17 @@ Next ClusterReconciler::Reconcile(const std::string& ns, const std::string& name
     // One that was deleted and made again at once is another cluster.
     if (run.memory.uid != run.cluster.uid) run.memory = {};
     run.memory.uid = run.cluster.uid;
-    run.pods = Mine(run, kube::Pods());
-    run.disks = Mine(run, kube::PersistentVolumeClaims());
-    run.services = Mine(run, kube::Services());
-    run.budgets = Mine(run, kube::PodDisruptionBudgets());
-    if (run.cluster.paused) {
-      run.WaitFor("spec.paused is true: nothing is changed", "set spec.paused to false");
-      run.identity_object =
-          context_.reader.Get(kube::ConfigMaps(), ns, specs::IdentityName(run.cluster));
-      const auto identity = specs::ParseIdentity(run.identity_object);
-      if (identity.ok()) run.identity = *identity;
-      StopClock(run);
-      WatchNodes(run);
-      outcome = EnsureOwnership(run);
-      if (outcome.kind == Outcome::Kind::kComplete) outcome = Outcome::Wait();
-    } else {
-      outcome = RunTasks(run);
-    }
+    run.pods = ObjectsOf(run, kube::Pods());
+    run.disks = ObjectsOf(run, kube::PersistentVolumeClaims());
+    run.services = ObjectsOf(run, kube::Services());
+    run.budgets = ObjectsOf(run, kube::PodDisruptionBudgets());
+    outcome = run.cluster.paused ? RunPaused(run) : RunTasks(run);
   } else {
     run.cluster.ns = ns;
     run.cluster.name = name;
     run.invalid = parsed.status();
-    run.WaitFor("the resource is wrong: " + parsed.status().message(), "correct the resource");
+    run.WaitFor({"Invalid", Severity::kBlocked},
+                "the resource is wrong: " + parsed.status().message(), "correct the resource");
     outcome = Outcome::Fail(parsed.status());
   }
   const Status written = WriteStatus(run, outcome);

@@ -17,10 +17,13 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <mutex>
+#include <set>
 #include <string>
+#include <typeindex>
 
-#include "operator/reconcile/context.h"
+#include "operator/reconcile/controller.h"
 
 namespace borealis::reconcile {
 
@@ -45,7 +48,9 @@ class ClusterReconciler {
     int64_t secret_checked_at = 0;
     std::string password;  // as last seen: a Secret that is deleted comes back with the same
     std::string app_password;
-    int64_t writer_rank = 0;  // the highest that a writer's pod had
+    int64_t writer_rank = 0;          // the highest that a writer's pod had
+    std::set<std::string> suspected;  // uids of pods that a standby has taken out of the endpoints
+    std::map<std::type_index, std::shared_ptr<void>> features;  // Run::State
   };
 
  private:
@@ -56,5 +61,10 @@ class ClusterReconciler {
   // By cluster's key. The map is guarded by mu_, an entry by the queue: one run for a key.
   std::map<std::string, Memory> memory_;
 };
+
+// Reconciles a cluster and, under the same key, its ClusterOperations: both write the identity.
+Controller ClusterController(const Context& context);
+// Keeps the label borealisdb.io/serving, on a queue of its own.
+Controller ServingController(const Context& context);
 
 }  // namespace borealis::reconcile

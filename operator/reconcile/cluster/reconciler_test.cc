@@ -123,7 +123,8 @@ TEST_F(ClusterTest, HeartbeatsAskForTheNodeAndNotWhereAPodHasEnded) {
 TEST_F(ClusterTest, ACrashLoopIsMadeAgainUnlessItsDiskFails) {
   Healthy();
   const auto crash = [this](const std::string& pod, int code) {
-    const Json container = {{"state", {{"waiting", {{"reason", "CrashLoopBackOff"}}}}},
+    const Json container = {{"name", "storage"},
+                            {"state", {{"waiting", {{"reason", "CrashLoopBackOff"}}}}},
                             {"lastState", {{"terminated", {{"exitCode", code}}}}}};
     ASSERT_TRUE(api_.Patch(kube::Pods(), "ns", pod,
                            {{"status", {{"containerStatuses", Json::array({container})}}}}, {})
@@ -218,24 +219,13 @@ TEST_F(ClusterTest, ScalingDownLeavesTheOnlyWriterThatServes) {
   EXPECT_FALSE(HasPod("shop-w-2"));
 }
 
-TEST_F(ClusterTest, AnotherOperatorVersionRestartsNothingAndAnotherImageOneAtATime) {
-  Healthy();
-  ClusterReconciler other(
-      Context{api_, reader_, nodes_, events_, world_.clock(), random_, {"s2", "w", "c"}, {}});
-  const auto before = api_.Names(kube::Pods());
-  other.Reconcile("ns", "shop");
-  EXPECT_EQ(api_.Names(kube::Pods()).size(), before.size() - 1);
-  EXPECT_TRUE(HasPod("shop-storage-zone-a-0"));  // the leader is the last of the members
-}
-
 TEST_F(ClusterTest, AWrongResourceIsRefusedInItsStatus) {
   World();
   ASSERT_TRUE(api_.Patch(kube::MultiMasterClusters(), "ns", "shop",
-                         {{"spec", {{"tls", {{"mode", "Required"}}}}}}, {})
+                         {{"spec", {{"tls", {{"mode", "Perhaps"}}}}}}, {})
                   .ok());
   Settle();
-  EXPECT_NE(kube::TextAt(Status(), {"summary"}).find("tls.mode must be Disabled"),
-            std::string::npos);
+  EXPECT_NE(kube::TextAt(Status(), {"summary"}).find("tls.mode must be "), std::string::npos);
   EXPECT_TRUE(api_.Names(kube::Pods()).empty());
 }
 

@@ -58,12 +58,13 @@ const specs::Member* FindGone(Run& run, const Leader& leader, const specs::Membe
         "type ReplaceMember";
     if (room > 0) {
       run.WaitFor(
+          kVolumeUnusable,
           "room on the volume of the member " + member.pod +
               " for a new copy of the data beside its old one",
           "enlarge the volumes (spec.storage.size): " + FreeWanted(room) + "; else " +
               (never ? "replace it, by a ClusterOperation of type ReplaceMember" : replaced));
     } else {
-      run.WaitFor("the member " + member.pod + ", which is gone", replaced);
+      run.WaitFor(kMemberGone, "the member " + member.pod + ", which is gone", replaced);
     }
     if (!never) run.Again(env::Duration(left * 1'000'000));
   }
@@ -84,7 +85,7 @@ const specs::Member* FindDamaged(Run& run, const Leader& leader, const specs::Me
       return leader.beat.group.settled ? &member : nullptr;
     }
     run.WaitFor(
-        "the member " + member.pod + ", whose log is damaged: " + where,
+        kVolumeUnusable, "the member " + member.pod + ", whose log is damaged: " + where,
         "replace it, by a ClusterOperation of type ReplaceMember: it could not start again");
   }
   return nullptr;
@@ -307,12 +308,13 @@ Outcome Continue(Run& run, const specs::Member& old, const specs::Member& fresh,
   run.Again(kLookAgain);
   const std::string what = fresh.pod + " to take the place of " + old.pod + ": ";
   if (!leader) {
-    run.WaitFor(what + "no member leads", "a majority of the members has to be up");
+    run.WaitFor(kMembersChanging, what + "no member leads",
+                "a majority of the members has to be up");
     return Outcome::Complete();
   }
   const nodes::Group& group = leader->beat.group;
   if (!group.settled) {
-    run.WaitFor(what + "the group changes its members", "it takes a moment");
+    run.WaitFor(kMembersChanging, what + "the group changes its members", "it takes a moment");
     return Outcome::Complete();
   }
   const auto in = group.members.find(fresh.id);
@@ -344,7 +346,8 @@ Outcome Continue(Run& run, const specs::Member& old, const specs::Member& fresh,
       nodes::MemberChange change;
       change.remove = {fresh.id};
       const Status removed = run.context.nodes.ChangeMembers(leader->address, change);
-      run.WaitFor(what + "it is lost, and leaves", "another is made in its place");
+      run.WaitFor(kMembersChanging, what + "it is lost, and leaves",
+                  "another is made in its place");
       return removed.code() == Code::kUnavailable || removed.ok() ? Outcome::Complete()
                                                                   : Outcome::Retry(removed);
     }
@@ -359,7 +362,7 @@ Outcome Continue(Run& run, const specs::Member& old, const specs::Member& fresh,
   const bool refused = step.asked.code() == Code::kInvalidArgument ||
                        step.asked.code() == Code::kUnauthenticated ||
                        step.asked.code() == Code::kUnsupported;
-  run.WaitFor(what + (refused ? step.asked.message() : step.doing),
+  run.WaitFor(kMembersChanging, what + (refused ? step.asked.message() : step.doing),
               refused ? "look at the members' logs" : step.resolve);
   return Outcome::Complete();
 }
@@ -373,7 +376,8 @@ Outcome TakeBack(Run& run, uint64_t id, const nodes::GroupMember& voter) {
   member.zone = voter.zone;
   member.disk_uid = specs::kDiskByLabels;
   if (voter.address != specs::MemberAddress(run.cluster, member)) {
-    run.WaitFor("the pod of member " + std::to_string(id) +
+    run.WaitFor(kIdentityUnusable,
+                "the pod of member " + std::to_string(id) +
                     ", which votes and is not in the ConfigMap " + specs::IdentityName(run.cluster),
                 "restore the newest ConfigMap");
     return Outcome::Complete();
@@ -490,6 +494,7 @@ void StopClock(Run& run) {
 
 Outcome ReplaceMember(Run& run) {
   StopClock(run);
+  if (run.hold_members) return Outcome::Complete();
   if (!HasAsked(run)) {
     run.Again(kLookAgain);
     return Outcome::Complete();

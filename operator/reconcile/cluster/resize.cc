@@ -184,6 +184,7 @@ Step Shrink(Run& run, const Leader& leader) {
 }  // namespace
 
 Outcome ResizeStorage(Run& run) {
+  if (run.hold_members) return Outcome::Complete();
   specs::Identity& identity = run.identity;
   const std::optional<Leader> leader = HasAsked(run) ? FindLeader(run) : std::nullopt;
   const bool settled = leader && leader->beat.group.settled;
@@ -199,7 +200,7 @@ Outcome ResizeStorage(Run& run) {
   const std::string what = "storage to have " + std::to_string(wanted) + " members instead of " +
                            std::to_string(places) + ": ";
   const auto wait = [&run, &what](const std::string& why, const std::string& resolve) {
-    run.WaitFor(what + why, resolve);
+    run.WaitFor(kMembersChanging, what + why, resolve);
     return Outcome::Complete();
   };
   if (specs::Replacement(identity) != nullptr) {

@@ -33,8 +33,7 @@ Next Operation::End(bool succeeded, Json status, const std::string& message) {
 
 std::map<std::string, Seen> Members(const Operation& o) {
   std::map<std::string, Seen> members;
-  for (Json& pod : o.context.reader.List(kube::Pods(), o.spec.ns)) {
-    if (kube::Label(pod, specs::kClusterLabel) != o.spec.cluster) continue;
+  for (Json& pod : o.context.reader.OfCluster(kube::Pods(), o.spec.ns, o.spec.cluster)) {
     if (kube::Label(pod, specs::kRoleLabel) != "storage" || kube::BeingDeleted(pod)) continue;
     const std::string name = kube::Name(pod);
     const nodes::Beat beat = o.context.nodes.Get(o.spec.ns + "/" + o.spec.cluster, name);

@@ -34,5 +34,7 @@ std::map<std::string, Seen> Members(const Operation& o);
 
 // scrub.cc
 Next Scrub(Operation& o, const api::Cluster& cluster);
+// restart.cc
+Next RestartPods(Operation& o, const Json& cluster);
 
 }  // namespace borealis::reconcile

@@ -55,9 +55,7 @@ Next ContinueTransfer(Operation& o, const std::map<std::string, Seen>& members, 
     }
     target = found->second.beat.member_id;
   }
-  const Status asked = o.context.nodes.TransferLeadership(
-      kube::TextAt(leader->pod, {"status", "podIP"}) + ":" + std::to_string(specs::kAdminPort),
-      target);
+  const Status asked = o.context.nodes.TransferLeadership(AdminAddress(leader->pod), target);
   return o.Wait("Running",
                 asked.ok() ? leads + " hands over" : leads + " does not: " + asked.message(),
                 kLookAgainMs);
@@ -191,6 +189,11 @@ Next OperationReconciler::Reconcile(const std::string& ns, const std::string& na
       return ReplaceMember(o, *cluster, cluster_json);
     case api::OperationType::kScrub:
       return Scrub(o, *cluster);
+    case api::OperationType::kRestart:
+    case api::OperationType::kDrainWriter:
+      return RestartPods(o, cluster_json);
+    case api::OperationType::kForceBootstrap:
+      break;
   }
   return {};
 }

@@ -1,0 +1,96 @@
+#include "operator/reconcile/pod_view.h"
+
+namespace borealis::reconcile {
+namespace {
+
+const Json& FindEntry(const Json& list, const char* key, const std::string& value) {
+  static const Json none;
+  for (const Json& entry : list) {
+    if (kube::TextAt(entry, {key}) == value) return entry;
+  }
+  return none;
+}
+
+}  // namespace
+
+const Json& ConditionOf(const Json& object, const std::string& type) {
+  return FindEntry(kube::At(object, {"status", "conditions"}), "type", type);
+}
+
+bool ClusterIsReady(const Json& cluster) {
+  return kube::TextAt(ConditionOf(cluster, "Ready"), {"status"}) == "True" &&
+         kube::IntAt(cluster, {"status", "observedGeneration"}) ==
+             kube::IntAt(cluster, {"metadata", "generation"});
+}
+
+bool PodReady(const Json& pod) {
+  return kube::TextAt(ConditionOf(pod, "Ready"), {"status"}) == "True" && !kube::BeingDeleted(pod);
+}
+
+std::string AdminAddress(const Json& pod) {
+  const std::string ip = kube::TextAt(pod, {"status", "podIP"});
+  if (ip.empty()) return "";
+  return (ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":" +
+         std::to_string(specs::kAdminPort);
+}
+
+int64_t PodView::ready_changed_at() const {
+  return kube::ParseTime(kube::TextAt(ConditionOf(pod_, "Ready"), {"lastTransitionTime"}));
+}
+
+const Json& PodView::container_spec() const {
+  return FindEntry(kube::At(pod_, {"spec", "containers"}), "name",
+                   is_member() ? "storage" : "writer");
+}
+
+const Json& PodView::container_status() const {
+  return FindEntry(kube::At(pod_, {"status", "containerStatuses"}), "name",
+                   is_member() ? "storage" : "writer");
+}
+
+std::string PodView::waiting_reason() const {
+  return kube::TextAt(container_status(), {"state", "waiting", "reason"});
+}
+
+int64_t PodView::exit_code() const {
+  return kube::IntAt(container_status(), {"lastState", "terminated", "exitCode"}, -1);
+}
+
+std::string PodView::last_words() const {
+  constexpr size_t kBytesMax = 400;
+  const Json& ended = kube::At(container_status(), {"lastState", "terminated"});
+  if (kube::TextAt(ended, {"reason"}) == "OOMKilled") return "OOMKilled";
+  std::string log = kube::TextAt(ended, {"message"});
+  log.erase(log.find_last_not_of('\n') + 1);
+  log = log.substr(log.rfind('\n') + 1, kBytesMax);
+  // The cut may have split a character.
+  std::erase_if(log, [](char byte) { return static_cast<unsigned char>(byte) >= 0x80; });
+  return log;
+}
+
+std::string PodView::unschedulable() const {
+  const Json& scheduled = ConditionOf(pod_, "PodScheduled");
+  if (kube::TextAt(scheduled, {"status"}) != "False") return "";
+  const std::string message = kube::TextAt(scheduled, {"message"});
+  return message.empty() ? kube::TextAt(scheduled, {"reason"}) : message;
+}
+
+std::string PodView::start_failure() const {
+  for (const char* list : {"initContainerStatuses", "containerStatuses"}) {
+    for (const Json& container : kube::At(pod_, {"status", list})) {
+      const Json& waiting = kube::At(container, {"state", "waiting"});
+      const std::string reason = kube::TextAt(waiting, {"reason"});
+      if (reason.empty() || reason == "ContainerCreating" || reason == "PodInitializing") continue;
+      return reason + ": " + kube::TextAt(waiting, {"message"});
+    }
+  }
+  return "";
+}
+
+bool PodView::stuck() const {
+  // Between two back-offs a crashing container shows as terminated.
+  const bool crashed = !kube::At(container_status(), {"state", "terminated"}).is_null();
+  return crashed || !unschedulable().empty() || !start_failure().empty();
+}
+
+}  // namespace borealis::reconcile

@@ -1,0 +1,40 @@
+// The operator's table of contents: its controllers, and the features of a cluster.
+#include <memory>
+
+#include "operator/reconcile/chaostest/reconciler.h"
+#include "operator/reconcile/cluster/feature.h"
+#include "operator/reconcile/cluster/reconciler.h"
+#include "operator/reconcile/controller.h"
+#include "operator/reconcile/secrets/secrets.h"
+
+namespace borealis::reconcile {
+namespace {
+
+Controller ChaosTestController(const Context& context) {
+  const auto tests = std::make_shared<ChaosTestReconciler>(context);
+  constexpr char kTestLabel[] = "borealisdb.io/chaos-test";
+  return {.name = "chaostest",
+          .kind = &kube::ChaosTests(),
+          .reconcile = std::bind_front(&ChaosTestReconciler::Reconcile, tests),
+          .watches = {{&kube::Jobs(), specs::kManagedSelector, kTestLabel},
+                      {&kube::Pods(), specs::kManagedSelector, kTestLabel}}};
+}
+
+}  // namespace
+
+std::vector<Controller> Controllers(const Context& context) {
+  return {
+      ClusterController(context),
+      ServingController(context),
+      ChaosTestController(context),
+  };
+}
+
+const std::vector<Feature>& Features() {
+  static const std::vector<Feature> features = {
+      {.name = "secrets", .prepare = EnsureSecret},
+  };
+  return features;
+}
+
+}  // namespace borealis::reconcile
