@@ -26,6 +26,7 @@ const AggregateIndex* BuildAggregateIndex() {
   AddStatisticalAggregates(&table);
   AddCollectingAggregates(&table);
   AddOrderedSetAggregates(&table);
+  AddRangeAggregates(&table);
   auto* index = new AggregateIndex;
   index->aggregates = std::move(table.aggregates);
   index->signatures.reserve(index->aggregates.size());

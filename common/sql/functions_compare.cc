@@ -94,7 +94,7 @@ void AddComparisonOperators(RegistryBuilder* b, TypeOid left, TypeOid right,
 
 void RegisterCoreComparisons(RegistryBuilder* b) {
   for (const TypeInfo& type : AllTypes()) {
-    if (type.compare == nullptr || type.type_type != 'b' || BorrowsOperators(type)) continue;
+    if (type.compare == nullptr || type.type_type == 'p' || BorrowsOperators(type)) continue;
     const std::string prefix = type.operator_prefix.empty() ? std::string(type.name) + "_"
                                                             : std::string(type.operator_prefix);
     const bool ordered = type.oid != kXid && type.oid != kCid && type.oid != kAclItem;

@@ -181,9 +181,8 @@ constexpr std::string_view kMissingOverloads[] = {"age(xid)",
                                                   "numeric + pg_lsn",
                                                   "pg_lsn + numeric",
                                                   "pg_lsn + integer",
-                                                  "text @@ text",
-                                                  "text @@ unknown",
-                                                  "character varying @@ unknown"};
+                                                  "to_tsvector(json)",
+                                                  "to_tsvector(unknown, json)"};
 
 bool IsListed(std::string_view list, std::string_view name) {
   return name.find(' ') == std::string_view::npos &&

@@ -5,6 +5,7 @@
 #include "common/sql/coerce.h"
 #include "common/sql/functions.h"
 #include "common/sql/missing.h"
+#include "common/sql/ranges/range.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
 
@@ -24,15 +25,39 @@ using Candidates = std::vector<Candidate>;
 // The types that the two families of polymorphic parameters stand for; unknown if nothing tells.
 struct Instantiation {
   Type element, compatible;
+  const RangeFamily *element_range = nullptr, *compatible_range = nullptr;
 };
 
 bool IsElementFamily(TypeOid type) {
   return type == oid::kAnyElement || type == oid::kAnyArray || type == oid::kAnyNonArray ||
-         type == oid::kAnyEnum;
+         type == oid::kAnyEnum || type == oid::kAnyRange || type == oid::kAnyMultirange;
 }
 
 bool IsCompatibleFamily(TypeOid type) {
-  return type >= oid::kAnyCompatible && type <= oid::kAnyCompatibleNonArray;
+  return (type >= oid::kAnyCompatible && type <= oid::kAnyCompatibleRange) ||
+         type == oid::kAnyCompatibleMultirange;
+}
+
+// Returns the type of the family that a range or multirange parameter takes; 0 for any other.
+TypeOid RangeMember(const RangeFamily& family, TypeOid parameter) {
+  if (parameter == oid::kAnyRange || parameter == oid::kAnyCompatibleRange) return family.range;
+  const bool multi = parameter == oid::kAnyMultirange || parameter == oid::kAnyCompatibleMultirange;
+  return multi ? family.multirange : 0;
+}
+
+bool IsRangeParameter(TypeOid type) {
+  return RangeMember(RangeFamilies().front(), type) != 0;
+}
+
+// Notes the range family of an argument, and returns its subtype; OID 0 if it does not fit.
+Type BindRange(TypeOid parameter, const Type& arg, Instantiation* out) {
+  const RangeFamily* family = FindRangeFamily(arg.oid);
+  const RangeFamily*& bound =
+      IsElementFamily(parameter) ? out->element_range : out->compatible_range;
+  if (family == nullptr || RangeMember(*family, parameter) != arg.oid) return {0, -1};
+  if (bound != nullptr && bound != family) return {0, -1};
+  bound = family;
+  return {family->subtype, -1};
 }
 
 bool IsArrayParameter(TypeOid type) {
@@ -107,9 +132,10 @@ bool Instantiate(const Candidate& candidate, ArgTypes args, Instantiation* out) 
     }
     if (args[i].oid == oid::kUnknown) continue;
     const Type& base = BaseType(args[i]);
-    const Type type = IsArrayParameter(parameter)  ? ElementType(args[i])
-                      : parameter == oid::kAnyEnum ? base
-                                                   : args[i];
+    const Type type = IsArrayParameter(parameter)   ? ElementType(args[i])
+                      : IsRangeParameter(parameter) ? BindRange(parameter, base, out)
+                      : parameter == oid::kAnyEnum  ? base
+                                                    : args[i];
     if (type.oid == 0) return false;
     if (parameter == oid::kAnyEnum && (base.definition == nullptr || !base.definition->is_enum())) {
       return false;
@@ -132,7 +158,7 @@ bool Instantiate(const Candidate& candidate, ArgTypes args, Instantiation* out) 
   SqlResult<Type> common = CommonType(compatible, "");
   if (!common.ok()) return false;
   out->compatible = WithoutTypmod(std::move(common).value());
-  return true;
+  return out->compatible_range == nullptr || out->compatible_range->subtype == out->compatible.oid;
 }
 
 bool IsApplicable(const Candidate& candidate, ArgTypes args) {
@@ -275,11 +301,14 @@ SqlResult<Type> ConcreteType(TypeOid declared, const Type& given, const Instanti
   if (!IsElementFamily(declared) && !IsCompatibleFamily(declared)) return Type{declared, -1};
   if (given.oid == oid::kAnyArray && IsArrayParameter(declared)) return given;
   const Type& type = IsElementFamily(declared) ? types.element : types.compatible;
-  if (type.oid == oid::kUnknown) {
+  const RangeFamily* range =
+      IsElementFamily(declared) ? types.element_range : types.compatible_range;
+  if (type.oid == oid::kUnknown || (IsRangeParameter(declared) && range == nullptr)) {
     return SqlStatus("42804",
                      "could not determine polymorphic type because input has type unknown");
   }
   if (IsArrayParameter(declared)) return ArrayType(type);
+  if (IsRangeParameter(declared)) return Type{RangeMember(*range, declared), -1};
   return type;
 }
 

@@ -1,5 +1,8 @@
 #include "common/sql/type_functions.h"
 
+#include "common/sql/ranges/range.h"
+#include "common/sql/search/tsvector.h"
+
 namespace borealis::sql {
 namespace {
 
@@ -81,6 +84,10 @@ constexpr Entry kEntries[] = {
     {kAnyCompatible, "anycompatible_", {5086, 5087, 0, 0}, "ii"},
     {kAnyCompatibleArray, "anycompatiblearray_", {5088, 5089, 5090, 5091}, "isss"},
     {kAnyCompatibleNonArray, "anycompatiblenonarray_", {5092, 5093, 0, 0}, "ii"},
+    {kTsvector, "tsvector", {3610, 3611, 3639, 3638}, "iiii"},
+    {kTsquery, "tsquery", {3612, 3613, 3641, 3640}, "iiii"},
+    {kAnyRange, "range_", {3834, 3835, 3836, 3837}, "ssss", true},
+    {kAnyMultirange, "multirange_", {4231, 4232, 4233, 4234}, "ssss", true},
     {kEveryEnum, "enum_", {3506, 3507, 3532, 3533}, "ssss"},
     {kEveryDomain, "domain_", {2597, 0, 2598, 0}, "ssss", true},
 };
@@ -117,6 +124,8 @@ std::span<const TypeFunction> TypeFunctions() {
 std::array<uint32_t, 4> TypeFunctionsOf(const TypeInfo& type) {
   TypeOid wanted = type.element != 0 && type.array == 0 ? kEveryArray : type.oid;
   if (type.type_type == 'c') wanted = kRecord;
+  if (type.type_type == 'r') wanted = kAnyRange;
+  if (type.type_type == 'm') wanted = kAnyMultirange;
   if (type.type_type == 'e') wanted = kEveryEnum;
   if (type.type_type == 'd') wanted = kEveryDomain;
   for (const Entry& entry : kEntries) {

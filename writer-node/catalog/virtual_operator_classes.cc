@@ -1,4 +1,5 @@
 // Access methods and operator classes, with PostgreSQL's OIDs.
+#include "common/sql/ranges/range.h"
 #include "writer-node/catalog/virtual_schema.h"
 
 namespace borealis::catalog {
@@ -85,6 +86,19 @@ constexpr OperatorClassEntry kOperatorClassEntries[] = {
     {10057, "hash", "varchar_pattern_ops", 2229, 25, false},
     {10052, "hash", "xid8_ops", 5032, 5069, true},
     {10051, "hash", "xid_ops", 2225, 28, true},
+    {10071, "btree", "tsvector_ops", 3626, 3614, true},
+    {10072, "gist", "tsvector_ops", 3655, 3614, true},
+    {10073, "gin", "tsvector_ops", 3659, 3614, true},
+    {10074, "btree", "tsquery_ops", 3683, 3615, true},
+    {10075, "gist", "tsquery_ops", 3702, 3615, true},
+    {10076, "btree", "range_ops", 3901, 3831, true},
+    {10077, "hash", "range_ops", 3903, 3831, true},
+    {10078, "gist", "range_ops", 3919, 3831, true},
+    {10079, "spgist", "range_ops", 3474, 3831, true},
+    {10080, "btree", "multirange_ops", 4199, 4537, true},
+    {10081, "hash", "multirange_ops", 4225, 4537, true},
+    {10082, "gist", "multirange_ops", 6158, 4537, true},
+    {10159, "brin", "range_inclusion_ops", 4103, 3831, true},
 };
 
 // Returns the type whose operator classes serve `type`.
@@ -95,6 +109,8 @@ Oid OperatorClassType(const CatalogSnapshot& catalog, Oid type) {
   }
   if (!entry) return 0;
   if (entry->type_type == 'e') return sql::oid::kAnyEnum;
+  if (entry->type_type == 'r') return sql::oid::kAnyRange;
+  if (entry->type_type == 'm') return sql::oid::kAnyMultirange;
   if (entry->type_type == 'c') return sql::oid::kRecord;
   if (entry->element != 0) return sql::oid::kAnyArray;
   if (entry->oid == sql::oid::kVarchar) return sql::oid::kText;

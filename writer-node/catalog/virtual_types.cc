@@ -1,5 +1,7 @@
 // Types, collations and operator classes.
 #include "common/sql/collation.h"
+#include "common/sql/ranges/range.h"
+#include "common/sql/search/configuration.h"
 #include "common/sql/type_functions.h"
 #include "writer-node/catalog/virtual_schema.h"
 
@@ -128,6 +130,22 @@ void PgOpclass(RowMaker& rows) {
   }
 }
 
+void PgRange(RowMaker& rows) {
+  for (const sql::RangeFamily& family : sql::RangeFamilies()) {
+    rows.Add().Int("rngtypid", family.range).Int("rngsubtype", family.subtype);
+    rows.Int("rngmultitypid", family.multirange);
+    rows.Int("rngsubopc", FindOperatorClassEntry(rows.catalog(), "btree", "", family.subtype)->oid);
+  }
+}
+
+void PgTsConfig(RowMaker& rows) {
+  constexpr Oid kDefaultParser = 3722;
+  for (const sql::TsConfiguration& config : sql::TsConfigurations()) {
+    rows.Add().Int("oid", config.oid).Str("cfgname", config.name).Int("cfgparser", kDefaultParser);
+    rows.Int("cfgnamespace", kPgCatalogSchemaOid).Int("cfgowner", kBootstrapRoleOid);
+  }
+}
+
 }  // namespace
 
 std::vector<VirtualSource> TypeSources() {
@@ -135,6 +153,8 @@ std::vector<VirtualSource> TypeSources() {
       {"pg_type", PgType, {"oid", "typname"}},
       {"pg_enum", PgEnum, {"enumtypid"}},
       {"pg_collation", PgCollation, {"oid", "collname"}},
+      {"pg_range", PgRange},
+      {"pg_ts_config", PgTsConfig},
       {"pg_am", PgAm},
       {"pg_opclass", PgOpclass, {"oid"}},
   };

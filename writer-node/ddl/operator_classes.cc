@@ -35,6 +35,8 @@ std::string FamilyOf(const sql::Type& type) {
   if (info.category == sql::TypeCategory::kArray) return "array";
   if (info.category == sql::TypeCategory::kEnum) return "enum";
   if (info.category == sql::TypeCategory::kComposite) return "record";
+  if (info.type_type == 'r') return "range";
+  if (info.type_type == 'm') return "multirange";
   if (info.oid == sql::oid::kVarchar) return "text";
   return info.oid == sql::oid::kCidr ? "inet" : std::string(info.name);
 }
@@ -42,13 +44,18 @@ std::string FamilyOf(const sql::Type& type) {
 // Returns "" if there is none.
 std::string DefaultClass(const std::string& method, const sql::Type& type) {
   const std::string family = FamilyOf(type);
-  const bool container = family == "array" || family == "jsonb";
+  const bool container = family == "array" || family == "jsonb" || family == "tsvector";
+  const bool range = family == "range";
   if (method == "gin") return container ? family + "_ops" : "";
-  if (method == "spgist") return family == "text" || family == "inet" ? family + "_ops" : "";
-  if (method == "gist" || !sql::IsOrdered(type)) return "";
+  if (method == "spgist")
+    return family == "text" || family == "inet" || range ? family + "_ops" : "";
+  if (method == "gist") {
+    return family.ends_with("range") || family.starts_with("ts") ? family + "_ops" : "";
+  }
+  if (!sql::IsOrdered(type)) return "";
   if (method != "brin") return family + "_ops";
   if (container || family == "enum" || family == "record" || family == "bool") return "";
-  return family + (family == "inet" ? "_inclusion_ops" : "_minmax_ops");
+  return family + (family == "inet" || range ? "_inclusion_ops" : "_minmax_ops");
 }
 
 bool IsDefaultOfSomeType(const std::string& method, const std::string& name) {

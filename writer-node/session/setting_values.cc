@@ -195,6 +195,13 @@ std::string_view SettingUnitName(SettingUnit unit) {
 SqlResult<std::string> CanonicalSettingValue(const SettingDefinition& definition,
                                              std::string_view text) {
   SQL_ASSIGN_OR_RETURN(std::string value, CanonicalOfType(definition, text));
+  if (definition.name == "default_text_search_config") {
+    const sql::Type type{sql::oid::kRegconfig};
+    const SqlResult<sql::Datum> config = sql::TextInput(type, value);
+    if (config.ok()) return "pg_catalog." + sql::ToText(type, *config);
+    return SqlStatus(
+        "22023", R"(invalid value for parameter "default_text_search_config": ")" + value + "\"");
+  }
   if (!definition.only_default) return value;
   if (FoldSettingText(value) == FoldSettingText(definition.default_text)) {
     return std::string(definition.default_text);

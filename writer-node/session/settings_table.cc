@@ -334,7 +334,8 @@ void AddWithoutEffect(std::vector<SettingDefinition>* all) {
        Number(kOther, "tcp_keepalives_interval", "0", 0, kIntMax, kNoEffect, SettingUnit::kSeconds),
        Number(kOther, "temp_buffers", "1024", 8, 1073741823, kNoEffect, SettingUnit::kBlocks),
        Real("vacuum_cost_delay", "0", 0, 100, SettingUnit::kMilliseconds),
-       Text(kOther, "default_text_search_config", "pg_catalog.simple", kNoEffect),
+       Text(kOther, "default_text_search_config", "pg_catalog.english",
+            "Text search configuration of the functions that are given none."),
        Text(kOther, "temp_tablespaces", "", kNoEffect)});
 }
 

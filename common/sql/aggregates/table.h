@@ -38,6 +38,7 @@ void AddSummingAggregates(AggregateTable* table);      // sums.cc
 void AddStatisticalAggregates(AggregateTable* table);  // statistics.cc
 void AddCollectingAggregates(AggregateTable* table);   // collections.cc
 void AddOrderedSetAggregates(AggregateTable* table);   // ordered_set.cc
+void AddRangeAggregates(AggregateTable* table);        // ranges/range_functions.cc
 
 // Returns the argument of Merge() as the class of the state that it is merged into.
 template <typename State>

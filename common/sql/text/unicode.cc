@@ -129,6 +129,10 @@ bool IsInClass(char32_t code, CharacterClass which, RulesKind kind) {
   return false;
 }
 
+bool IsCombiningMark(char32_t code) {
+  return (U_GET_GC_MASK(static_cast<UChar32>(code)) & U_GC_M_MASK) != 0;
+}
+
 std::string NormalizeUnicode(std::string_view text, NormalForm form) {
   if (ascii::IsAscii(text)) return std::string(text);
   const bool compatibility = form == NormalForm::kNfkc || form == NormalForm::kNfkd;

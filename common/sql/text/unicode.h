@@ -47,6 +47,9 @@ enum class CharacterClass : uint8_t {
 };
 bool IsInClass(char32_t code, CharacterClass which, CharacterRules::Kind kind);
 
+// Returns whether the character modifies the one before it, as an accent does.
+bool IsCombiningMark(char32_t code);
+
 enum class NormalForm : uint8_t { kNfc, kNfd, kNfkc, kNfkd };
 std::string NormalizeUnicode(std::string_view text, NormalForm form);
 

@@ -5,6 +5,7 @@
 
 #include "common/sql/catalog_lookup.h"
 #include "common/sql/collation.h"
+#include "common/sql/search/configuration.h"
 #include "common/sql/session_context.h"
 #include "common/sql/type_functions.h"
 #include "common/sql/types/core_types.h"
@@ -202,7 +203,12 @@ std::optional<std::string> RoutineText(TypeOid type, uint32_t id) {
 SqlResult<uint32_t> FindObject(TypeOid type, std::string_view text, const IoContext& io) {
   if (type == oid::kRegtype) return FindTypeByText(text, io);
   if (type == oid::kRegconfig || type == oid::kRegdictionary) {
-    return FeatureNotSupported("text search");
+    SQL_ASSIGN_OR_RETURN(const NameParts name, SplitQualifiedName(text));
+    const bool dictionary = type == oid::kRegdictionary;
+    SQL_ASSIGN_OR_RETURN(
+        const TsConfiguration* config,
+        FindTsConfiguration(IsBuiltinName(name) ? name.back() : JoinName(name), dictionary));
+    return dictionary ? config->dictionary_oid : config->oid;
   }
   for (const NamedKind& each : kNamedKinds) {
     if (each.type != type) continue;
@@ -233,7 +239,11 @@ SqlResult<Datum> ReadObjectName(const Type& type, std::string_view text, const I
 std::optional<std::string> ObjectText(TypeOid type, uint32_t id, const IoContext& io) {
   if (id == 0) return type == oid::kRegoper || type == oid::kRegoperator ? "0" : "-";
   if (type == oid::kRegtype) return TypeText(id, io);
-  if (type == oid::kRegconfig || type == oid::kRegdictionary) return std::nullopt;
+  if (type == oid::kRegconfig || type == oid::kRegdictionary) {
+    const auto config = FindTsConfiguration(id, type == oid::kRegdictionary);
+    if (!config.ok()) return std::nullopt;
+    return type == oid::kRegconfig ? (*config)->name : (*config)->dictionary_name;
+  }
   if (type == oid::kRegcollation) {
     if (const CollationPtr builtin = FindBuiltinCollation(id))
       return QuoteIdentifier(builtin->name);
