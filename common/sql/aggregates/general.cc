@@ -1,5 +1,6 @@
 // count, min, max, and the aggregates of booleans and bits.
 #include "common/sql/aggregates/table.h"
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/registry.h"
 
 namespace borealis::sql {
@@ -101,7 +102,7 @@ void AddGeneralAggregates(AggregateTable* table) {
   for (const TypeOid type :
        {kInt2,  kInt4, kInt8,  kFloat4, kFloat8,    kNumeric,     kText,     kBpchar,
         kOid,   kDate, kTime,  kTimetz, kTimestamp, kTimestamptz, kInterval, kInet,
-        kMoney, kTid,  kPgLsn, kXid8,   kAnyArray,  kAnyEnum}) {
+        kMoney, kTid,  kPgLsn, kXid8,   kAnyArray,  kAnyEnum, kCitext}) {
     if (type != kAnyArray && type != kAnyEnum && FindType(type) == nullptr) continue;
     Aggregate& min = table->Add<ExtremeState, false>("min", {type}, type);
     min.sort_operator = "<";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/json/json_session.h"
 #include "common/sql/user_types.h"
 
@@ -162,6 +163,8 @@ SqlStatus AppendAsJson(const Type& type, const Datum& value, const IoContext& io
     return AppendJsonArray(ElementType(base), array, 0, array.elements, io, out, pretty);
   } else if (value.kind() == DatumKind::kRecord) {
     return AppendJsonRecord(base, value, io, out, pretty);
+  } else if (base.oid == oid::kHstore) {
+    Jsonb(value.string_value()).AppendText(out);
   } else {
     const std::string text = JsonScalarText(base, value, io);
     if (base.oid == oid::kBool || base.oid == oid::kJson || base.oid == oid::kJsonb ||

@@ -1,0 +1,24 @@
+// The types of built-in extensions. Their OIDs are fixed, but a database can name one only after
+// CREATE EXTENSION. Their functions are registered as "<extension>.<function>".
+#pragma once
+
+#include <string_view>
+
+#include "common/sql/types.h"
+
+namespace borealis::sql {
+
+namespace oid {
+inline constexpr TypeOid kCitext = 8000, kCitextArray = 8001;
+// Held as a jsonb object whose values are strings or null. That also orders the keys as hstore
+// does: by length, then by bytes.
+inline constexpr TypeOid kHstore = 8002, kHstoreArray = 8003;
+}  // namespace oid
+
+// Returns the extension that a built-in type or its array type belongs to; empty if none.
+inline std::string_view ExtensionOfType(TypeOid type) {
+  if (type == oid::kCitext || type == oid::kCitextArray) return "citext";
+  return type == oid::kHstore || type == oid::kHstoreArray ? "hstore" : "";
+}
+
+}  // namespace borealis::sql
