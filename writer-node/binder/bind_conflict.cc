@@ -94,7 +94,7 @@ std::vector<IndexId> InferArbiters(const TableRules& rules, const ConflictTarget
   std::vector<IndexId> out;
   const auto consider = [&](const catalog::IndexDescriptor& index,
                             const catalog::IndexExpressions& expressions) {
-    if (!index.unique) return;
+    if (!index.unique && !(index.is_exclusion() && target.keys.empty())) return;
     if (target.keys.empty() || IsInferred(table, index, expressions, target)) {
       out.push_back(index.id);
     }
@@ -116,8 +116,7 @@ IndexId NamedArbiter(Binder& binder, const BoundModify& insert, const std::strin
   if (constraint == nullptr) {
     Fail("42704", "constraint \"" + name + "\" for table \"" + table.name + "\" does not exist");
   }
-  if (constraint->type != catalog::ConstraintType::kPrimaryKey &&
-      constraint->type != catalog::ConstraintType::kUnique) {
+  if (!constraint->owns_index()) {
     Fail("42809", "constraint in ON CONFLICT clause has no associated index");
   }
   // Whether there is a conflict tells something about these columns.
@@ -153,6 +152,9 @@ void BindConflictClause(Binder& binder, const parser::OnConflict& conflict, Scop
                       ? InferArbiters(out->rules->at(out->table->id), target)
                       : std::vector{NamedArbiter(binder, *out, conflict.constraint)};
   for (const IndexId index : out->arbiters) {
+    if (update && out->table->FindIndex(index)->is_exclusion()) {
+      Fail("42809", "ON CONFLICT DO UPDATE not supported with exclusion constraints");
+    }
     if (!out->table->FindIndex(index)->deferrable) continue;
     Fail("55000",
          "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as "

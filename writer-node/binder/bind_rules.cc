@@ -103,7 +103,7 @@ TableRules BindOwnRules(Binder& binder, const catalog::TablePtr& table) {
             [](const auto& a, const auto& b) { return a.first < b.first; });
   for (const catalog::IndexDescriptor& index : table->secondary) {
     IndexRule& rule = rules.indexes.emplace_back();
-    if (!catalog::HasEntries(index)) continue;
+    if (!catalog::IsStored(index)) continue;
     rule.expressions = stored.BindIndex(index);
     rule.positions = PositionsUsed(*table, index, rule.expressions);
   }

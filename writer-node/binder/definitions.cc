@@ -199,13 +199,18 @@ sql::SqlResult<std::string> Definitions::Index(const catalog::TableDescriptor& t
   const std::string target =
       pretty_ ? NameOf(sql::ObjectClass::kRelation, table.oid)
               : sql::DisplayName({temporary ? "pg_temp" : table.schema, table.name, false});
-  std::string text = std::string(index.unique ? "CREATE UNIQUE INDEX " : "CREATE INDEX ") +
-                     sql::QuoteIdentifier(index.name) + " ON " + target + " USING " + index.method +
-                     " (";
+  SQL_ASSIGN_OR_RETURN(const std::string body, IndexBody(table, index, false));
+  return std::string(index.unique ? "CREATE UNIQUE INDEX " : "CREATE INDEX ") +
+         sql::QuoteIdentifier(index.name) + " ON " + target + " " + body;
+}
+
+sql::SqlResult<std::string> Definitions::IndexBody(const catalog::TableDescriptor& table, const catalog::IndexDescriptor& index, bool exclusion) const {
+  std::string text = "USING " + index.method + " (";
   for (const catalog::IndexColumn& key : index.columns) {
     SQL_ASSIGN_OR_RETURN(const std::string name, IndexKey(table, key));
     if (&key != index.columns.data()) text += ", ";
     text += name + IndexKeyOptions(table, index, key);
+    if (exclusion) text += " WITH " + key.excludes_with;
   }
   text += ")";
   if (!index.included.empty()) text += " INCLUDE " + ColumnNames(table, index.included);
@@ -215,7 +220,7 @@ sql::SqlResult<std::string> Definitions::Index(const catalog::TableDescriptor& t
   SQL_ASSIGN_OR_RETURN(
       const std::string predicate,
       Expression(catalog::MakeTree(TreeForm::kCondition, 0, index.predicate_sql), &table));
-  return text + " WHERE " + predicate;
+  return text + " WHERE " + (exclusion ? "(" + predicate + ")" : predicate);
 }
 
 std::string Definitions::ForeignKey(const catalog::TableDescriptor& table,
@@ -244,6 +249,9 @@ sql::SqlResult<std::string> Definitions::Constraint(
     text = "CHECK (" + text + (constraint.no_inherit ? ") NO INHERIT" : ")");
   } else if (constraint.type == catalog::ConstraintType::kForeignKey) {
     text = ForeignKey(table, constraint);
+  } else if (constraint.type == catalog::ConstraintType::kExclusion) {
+    SQL_ASSIGN_OR_RETURN(text, IndexBody(table, *table.FindIndex(constraint.index), true));
+    text.insert(0, "EXCLUDE ");
   } else {
     const catalog::IndexDescriptor& index = *table.FindIndex(constraint.index);
     text = constraint.type == catalog::ConstraintType::kPrimaryKey ? "PRIMARY KEY " : "UNIQUE ";

@@ -31,6 +31,8 @@ class Definitions {
   // Returns CREATE INDEX, or with a `column` above 0 only that column's name or expression.
   sql::SqlResult<std::string> Index(const catalog::TableDescriptor& table,
                                     const catalog::IndexDescriptor& index, int column) const;
+  // Returns the part from USING on; with `exclusion`, as the constraint spells it.
+  sql::SqlResult<std::string> IndexBody(const catalog::TableDescriptor& table, const catalog::IndexDescriptor& index, bool exclusion) const;
   sql::SqlResult<std::string> Constraint(const catalog::TableDescriptor& table,
                                          const catalog::ConstraintDescriptor& constraint) const;
   sql::SqlResult<std::string> DomainCheck(const catalog::TypeDescriptor& domain,

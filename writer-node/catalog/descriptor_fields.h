@@ -95,6 +95,7 @@ void Fields(V& v, IndexColumn*) {
   v(3, &IndexColumn::typmod);
   v(4, &IndexColumn::opclass);
   v(5, &IndexColumn::collation);
+  v(6, &IndexColumn::excludes_with);
 }
 
 template <typename V>

@@ -56,7 +56,7 @@ const ConstraintDescriptor* TableDescriptor::FindConstraint(std::string_view con
 
 const ConstraintDescriptor* TableDescriptor::ConstraintOf(IndexId index) const {
   for (const ConstraintDescriptor& c : constraints) {
-    const bool backed = c.type == ConstraintType::kPrimaryKey || c.type == ConstraintType::kUnique;
+    const bool backed = c.owns_index();
     if (backed && c.index == index) return &c;
   }
   return nullptr;

@@ -67,6 +67,7 @@ struct IndexColumn {
   std::string opclass = {};  // empty: the default class of the type
   Oid collation = 0;         // of a COLLATE clause; 0: that of the column or expression
   TypeLink link = {};
+  std::string excludes_with = {};  // the operator, in the index of an exclusion constraint
 
   // Returns the type of an expression. TableDescriptor::KeyType() serves plain columns too.
   sql::Type type() const { return link != nullptr ? *link : sql::Type{type_oid, typmod}; }
@@ -95,6 +96,8 @@ struct IndexDescriptor {
   bool clustered = false;
   bool deferrable = false;  // backs a deferrable constraint, and is stored like a non-unique index
   std::string comment = {};
+
+  bool is_exclusion() const { return !columns.empty() && !columns[0].excludes_with.empty(); }
   friend bool operator==(const IndexDescriptor&, const IndexDescriptor&) = default;
 };
 
@@ -103,6 +106,7 @@ enum class ConstraintType : char {
   kUnique = 'u',
   kForeignKey = 'f',
   kCheck = 'c',
+  kExclusion = 'x',
   kTrigger = 't'
 };
 // pg_constraint's letters.
@@ -136,6 +140,12 @@ struct ConstraintDescriptor {
   std::vector<ColumnId> delete_set_columns = {};  // ON DELETE SET NULL (...); empty: all
   bool no_inherit = false;
   std::string comment = {};
+
+  // Returns whether `index` is an index of this table that exists for this constraint.
+  bool owns_index() const {
+    return type == ConstraintType::kPrimaryKey || type == ConstraintType::kUnique ||
+           type == ConstraintType::kExclusion;
+  }
   friend bool operator==(const ConstraintDescriptor&, const ConstraintDescriptor&) = default;
 };
 

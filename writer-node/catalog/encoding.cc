@@ -185,7 +185,7 @@ ConstraintDescriptor ReadConstraint(ByteReader* r) {
   c.on_delete = static_cast<ForeignKeyAction>(r->U8());
   c.on_update = static_cast<ForeignKeyAction>(r->U8());
   c.check_sql = r->String();
-  if (std::string_view("pufct").find(static_cast<char>(c.type)) == std::string_view::npos)
+  if (std::string_view("pufctx").find(static_cast<char>(c.type)) == std::string_view::npos)
     r->Fail();
   return c;
 }

@@ -5,6 +5,8 @@
 #include "common/sql/io.h"
 #include "common/sql/keywords.h"
 #include "common/sql/session_context.h"
+#include "writer-node/catalog/exclusion.h"
+#include "writer-node/catalog/inverted_index.h"
 
 namespace borealis::catalog {
 namespace {
@@ -17,6 +19,29 @@ sql::SqlStatus DuplicatedKey(const TableDescriptor& table, const IndexDescriptor
   error.mutable_error().table_name = table.name;
   error.mutable_error().constraint_name = index.name;
   return error;
+}
+
+sql::SqlResult<std::vector<IndexEntry>> EntriesOfValues(const TableCodec& codec, const IndexDescriptor& index, const sql::Row& values, const sql::Datum* row) {
+  std::vector<IndexEntry> entries;
+  if (HasEntries(index)) {
+    entries.push_back(codec.EntryOfValues(codec.index(index.id), values, row));
+  } else if (IsInverted(index)) {
+    entries = InvertedEntries(codec, index, values, row);
+  } else if (const ExclusionIndex exclusion(codec, index); exclusion.CanConflict(values)) {
+    entries.push_back(exclusion.Entry(values, row));
+  }
+  for (const IndexEntry& entry : entries) SQL_RETURN_IF_ERROR(CheckKeyLength(index, entry.key));
+  return entries;
+}
+
+// Fails with 23P01 if a row that the index holds already conflicts with these values.
+sql::SqlStatus CheckNoRival(txn::Txn* txn, sql::EvalContext* eval, const IndexDescriptor& index, ExclusionIndex* exclusion, const sql::Row& values) {
+  if (!exclusion->CanConflict(values)) return {};
+  SQL_ASSIGN_OR_RETURN(const auto rival, exclusion->FindRival(txn, eval, values, false));
+  if (!rival) return {};
+  sql::SqlStatus error("23P01", "could not create exclusion constraint \"" + index.name + "\"");
+  error.mutable_error().constraint_name = index.name;
+  return std::move(error).WithDetail(exclusion->DescribeConflict(*rival, values, "", *eval));
 }
 
 }  // namespace
@@ -44,13 +69,20 @@ sql::SqlResult<std::optional<IndexEntry>> EntryOf(const TableCodec& codec,
                                                   const IndexDescriptor& index,
                                                   const IndexExpressions& expressions,
                                                   sql::EvalContext* eval, const sql::Datum* row) {
-  if (!HasEntries(index)) return std::optional<IndexEntry>();
+  if (!IsStored(index) || IsInverted(index)) return std::optional<IndexEntry>();
   const IndexCodec& index_codec = codec.index(index.id);
   SQL_ASSIGN_OR_RETURN(const auto values, IndexValues(index_codec, expressions, eval, row));
   if (!values) return std::optional<IndexEntry>();
-  IndexEntry entry = codec.EntryOfValues(index_codec, *values, row);
-  SQL_RETURN_IF_ERROR(CheckKeyLength(index, entry.key));
-  return std::optional(std::move(entry));
+  SQL_ASSIGN_OR_RETURN(auto entries, EntriesOfValues(codec, index, *values, row));
+  return entries.empty() ? std::nullopt : std::optional(std::move(entries[0]));
+}
+
+sql::SqlResult<std::vector<IndexEntry>> EntriesOf(const TableCodec& codec, const IndexDescriptor& index,
+    const IndexExpressions& expressions, sql::EvalContext* eval, const sql::Datum* row) {
+  if (!IsStored(index)) return std::vector<IndexEntry>();
+  SQL_ASSIGN_OR_RETURN(const auto values, IndexValues(codec.index(index.id), expressions, eval, row));
+  if (!values) return std::vector<IndexEntry>();
+  return EntriesOfValues(codec, index, *values, row);
 }
 
 sql::SqlStatus CheckKeyLength(const IndexDescriptor& index, ByteView key) {
@@ -83,8 +115,10 @@ std::string DescribeIndexValues(const TableDescriptor& table, const IndexDescrip
 // the range later from an older snapshot.
 sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const IndexDescriptor& index,
                           const IndexExpressions& expressions, sql::EvalContext* eval) {
-  if (!HasEntries(index)) return {};
+  if (!IsStored(index)) return {};
   const TableCodec codec(table);
+  std::optional<ExclusionIndex> exclusion;
+  if (index.is_exclusion()) exclusion.emplace(codec, index);
   const IndexCodec& index_codec = codec.index(index.id);
   const sql::RowDecoder decoder(RowColumnsOf(table));
   txn::ScanSpec spec;
@@ -105,9 +139,11 @@ sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const Ind
           !seen.insert(index_codec.KeyOfValues(*values)).second) {
         return DuplicatedKey(table, index, *values, *eval);
       }
-      const IndexEntry entry = codec.EntryOfValues(index_codec, *values, row.data());
-      SQL_RETURN_IF_ERROR(CheckKeyLength(index, entry.key));
-      SQL_RETURN_IF_BASE_ERROR(txn->Put(entry.key, entry.value, wire::AccessKind::kWriteUnchecked));
+      if (exclusion) SQL_RETURN_IF_ERROR(CheckNoRival(txn, eval, index, &*exclusion, *values));
+      SQL_ASSIGN_OR_RETURN(const auto entries, EntriesOfValues(codec, index, *values, row.data()));
+      for (const IndexEntry& entry : entries) {
+        SQL_RETURN_IF_BASE_ERROR(txn->Put(entry.key, entry.value, wire::AccessKind::kWriteUnchecked));
+      }
     }
     more = page.more;
     spec.start = page.resume;

@@ -17,9 +17,17 @@ struct IndexExpressions {
   sql::ExprPtr predicate;          // null unless the index is partial
 };
 
-// Returns false for an index of a method that is only recorded in the catalog, such as GIN.
+// Returns whether the index has one entry a row, in the order of its columns (row_keys.h).
 inline bool HasEntries(const IndexDescriptor& index) {
-  return index.method == "btree" || index.method == "hash";
+  return (index.method == "btree" || index.method == "hash") && !index.is_exclusion();
+}
+// Returns false for a BRIN index, which is only recorded in the catalog.
+inline bool IsStored(const IndexDescriptor& index) {
+  return index.method != "brin";
+}
+// Returns whether the index has the entries of inverted_index.h.
+inline bool IsInverted(const IndexDescriptor& index) {
+  return IsStored(index) && !HasEntries(index) && !index.is_exclusion();
 }
 
 // Returns the values of the index's columns for a row, or none if a partial index omits the row.
@@ -27,7 +35,10 @@ sql::SqlResult<std::optional<sql::Row>> IndexValues(const IndexCodec& index,
                                                     const IndexExpressions& expressions,
                                                     sql::EvalContext* eval, const sql::Datum* row);
 
-// Returns the row's entry, or none if the index omits the row. 54000 if the key is too long.
+// Returns the row's entries in an index of any kind, sorted. 54000 if a key is too long.
+sql::SqlResult<std::vector<IndexEntry>> EntriesOf(const TableCodec& codec, const IndexDescriptor& index,
+    const IndexExpressions& expressions, sql::EvalContext* eval, const sql::Datum* row);
+// Returns the row's entry, or none if the index omits the row or is inverted.
 sql::SqlResult<std::optional<IndexEntry>> EntryOf(const TableCodec& codec,
                                                   const IndexDescriptor& index,
                                                   const IndexExpressions& expressions,

@@ -13,6 +13,7 @@ void ForEachConstraint(
   ForEachTable(rows, "", name_column, [&](const TableDescriptor& table) {
     if (table.constraints.empty() || rows.IsOtherTemporarySchema(table.schema_oid)) return;
     for (const ConstraintDescriptor& constraint : table.constraints) {
+      if (constraint.type == ConstraintType::kExclusion) continue;
       if (!rows.Skips("constraint_name", constraint.name)) visit(table, constraint);
     }
   });
@@ -44,8 +45,9 @@ void TableConstraints(RowMaker& rows) {
       if (constraint.type != ConstraintType::kUnique) return;
       rows.YesNo("nulls_distinct", !table.FindIndex(constraint.index)->nulls_not_distinct);
     };
-    for (const ConstraintDescriptor& constraint : table.constraints)
-      add(constraint.name, constraint);
+    for (const ConstraintDescriptor& constraint : table.constraints) {
+      if (constraint.type != ConstraintType::kExclusion) add(constraint.name, constraint);
+    }
     for (const ColumnDescriptor& column : VisibleColumns(table)) {
       if (column.not_null) add(NotNullName(table, column), ConstraintDescriptor());
     }

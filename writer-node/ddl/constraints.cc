@@ -200,7 +200,7 @@ SqlStatus AddKeyConstraint(Context& c, TableDescriptor* table, IndexDescriptor i
   if (index.primary && index.deferrable)
     return sql::FeatureNotSupported("a deferrable primary key");
   if (index.name.empty())
-    index.name = ChooseIndexName(c, *table, index, index.primary ? "pkey" : "key");
+    index.name = ChooseIndexName(c, *table, index, index.primary ? "pkey" : index.unique ? "key" : "excl");
   if (table->FindIndex(index.name) != nullptr) {
     return {"42P07", "relation " + Quoted(index.name) + " already exists"};
   }
@@ -213,11 +213,13 @@ SqlStatus AddKeyConstraint(Context& c, TableDescriptor* table, IndexDescriptor i
   }
   ConstraintDescriptor constraint;
   constraint.name = index.name;
-  constraint.type = index.primary ? ConstraintType::kPrimaryKey : ConstraintType::kUnique;
+  constraint.type = index.primary ? ConstraintType::kPrimaryKey : index.unique ? ConstraintType::kUnique : ConstraintType::kExclusion;
   constraint.index = index.id;
   constraint.deferrable = index.deferrable;
   constraint.initially_deferred = initially_deferred;
-  for (const IndexColumn& key : index.columns) constraint.columns.push_back(key.column);
+  for (const IndexColumn& key : index.columns) {
+    if (key.column) constraint.columns.push_back(key.column);
+  }
   table->constraints.push_back(constraint);
   if (!index.primary) {
     table->secondary.push_back(std::move(index));
@@ -242,6 +244,10 @@ SqlStatus AddConstraints(Context& c, TableDescriptor* table, std::vector<Constra
     SQL_RETURN_IF_ERROR(AddCheck(c, table, *clause.definition, is_new));
   }
   SQL_RETURN_IF_ERROR(AddKeys(c, table, clauses, is_new));
+  for (const ConstraintClause& clause : clauses) {
+    if (clause.definition->kind != ConstraintKind::kExclusion) continue;
+    SQL_RETURN_IF_ERROR(AddExclusion(c, table, *clause.definition, is_new));
+  }
   for (const ConstraintClause& clause : clauses) {
     if (clause.definition->kind != ConstraintKind::kForeignKey) continue;
     SQL_RETURN_IF_ERROR(AddForeignKey(c, table, clause, is_new));

@@ -49,7 +49,7 @@ class DependentFinder {
       OfForeignKeys(*table, [&](const ConstraintDescriptor& key) { return key.index == index; });
     } else if (object.kind == Kind::kConstraint) {
       const ConstraintDescriptor& key = *ConstraintByOid(*table, object.part);
-      if (key.type == ConstraintType::kPrimaryKey || key.type == ConstraintType::kUnique) {
+      if (key.owns_index()) {
         Add({Kind::kIndex, table->oid, table->FindIndex(key.index)->oid}, true);
       }
     }

@@ -190,7 +190,7 @@ SqlStatus ResolveIndexTypes(Context& c, const TableDescriptor& table, IndexDescr
     }
     if (!sql::IsCollatable(type)) key.collation = 0;
     if (key.collation != 0) type.collation = key.type().collation;
-    SQL_RETURN_IF_ERROR(ResolveOperatorClass(index->method, type, &key.opclass));
+    SQL_RETURN_IF_ERROR(ResolveOperatorClass(c.catalog(), index->method, type, &key.opclass));
     if (HasEntries(*index) && !sql::IsKeyType(type)) {
       return sql::FeatureNotSupported("an index on a column of type " + sql::TypeName(type));
     }
@@ -214,18 +214,8 @@ void AddRowId(TableDescriptor* table) {
   table->columns.push_back(std::move(column));
 }
 
-SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement) {
-  if (statement.concurrently) {
-    SQL_RETURN_IF_ERROR(c.host().RequireOwnTransaction("CREATE INDEX CONCURRENTLY"));
-  }
-  SQL_ASSIGN_OR_RETURN(const Relation relation, c.OpenRelation(statement.table, false));
-  if (relation.kind() != ObjectKind::kTable && relation.kind() != ObjectKind::kMaterializedView) {
-    return SqlStatus("42809", "cannot create index on relation " + Quoted(relation.name()))
-        .WithDetail("This operation is not supported for " + KindName(relation.kind()) + "s.");
-  }
+SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& table, const parser::CreateIndexStmt& statement) {
   SQL_RETURN_IF_ERROR(CheckMethod(statement));
-  TableDescriptor table = *relation.table;
-  SQL_RETURN_IF_ERROR(c.access().RequireOnSchema(table.schema_oid, catalog::kCreatePrivilege));
   IndexDescriptor index;
   index.method = statement.method;
   index.unique = statement.unique;
@@ -245,6 +235,21 @@ SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement) {
     index.included.push_back(table.FindColumn(name)->id);
   }
   SQL_RETURN_IF_ERROR(ResolveIndexTypes(c, table, &index));
+  return index;
+}
+
+SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement) {
+  if (statement.concurrently) {
+    SQL_RETURN_IF_ERROR(c.host().RequireOwnTransaction("CREATE INDEX CONCURRENTLY"));
+  }
+  SQL_ASSIGN_OR_RETURN(const Relation relation, c.OpenRelation(statement.table, false));
+  if (relation.kind() != ObjectKind::kTable && relation.kind() != ObjectKind::kMaterializedView) {
+    return SqlStatus("42809", "cannot create index on relation " + Quoted(relation.name()))
+        .WithDetail("This operation is not supported for " + KindName(relation.kind()) + "s.");
+  }
+  TableDescriptor table = *relation.table;
+  SQL_RETURN_IF_ERROR(c.access().RequireOnSchema(table.schema_oid, catalog::kCreatePrivilege));
+  SQL_ASSIGN_OR_RETURN(IndexDescriptor index, DescribeIndex(c, table, statement));
   index.name = statement.name.empty() ? ChooseIndexName(c, table, index, "idx") : statement.name;
   SQL_ASSIGN_OR_RETURN(const bool free,
                        c.CheckNameIsFree(table.schema, index.name, statement.if_not_exists));

@@ -8,6 +8,8 @@
 
 namespace borealis::ddl {
 
+// Returns the index that the statement asks for, without a name or an id.
+SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& table, const parser::CreateIndexStmt& statement);
 SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement);
 SqlStatus Reindex(Context& c, const parser::ReindexStmt& statement);
 
@@ -15,7 +17,7 @@ SqlStatus Reindex(Context& c, const parser::ReindexStmt& statement);
 IndexDescriptor* MutableIndex(TableDescriptor* table, IndexId index);
 IndexId NextIndexId(TableDescriptor* table);
 // Returns a name that no relation has, nor an index or constraint of `table`, which may be newer
-// than the catalog. `label` is "idx", "key" or "pkey".
+// than the catalog. `label` is "idx", "key", "pkey" or "excl".
 std::string ChooseIndexName(const Context& c, const TableDescriptor& table,
                             const IndexDescriptor& index, std::string_view label);
 // Returns whether the index has the column as a key, includes it, or reads it in an expression.

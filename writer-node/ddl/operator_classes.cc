@@ -12,6 +12,7 @@ struct OperatorClass {
   std::string_view method;
   std::string_view name;
   std::string_view family;
+  std::string_view extension = {};  // that has to be installed
 };
 
 constexpr OperatorClass kOperatorClasses[] = {
@@ -27,6 +28,8 @@ constexpr OperatorClass kOperatorClasses[] = {
     {"hash", "cidr_ops", "inet"},
     {"gin", "jsonb_path_ops", "jsonb"},
     {"gist", "inet_ops", "inet"},
+    {"gin", "gin_trgm_ops", "text", "pg_trgm"},
+    {"gist", "gist_trgm_ops", "text", "pg_trgm"},
 };
 
 // Returns the name of the type whose classes serve this one.
@@ -58,6 +61,16 @@ std::string DefaultClass(const std::string& method, const sql::Type& type) {
   return family + (family == "inet" || range ? "_inclusion_ops" : "_minmax_ops");
 }
 
+// Returns the default class that an installed extension adds; "" if there is none.
+std::string ExtensionClass(const catalog::CatalogSnapshot& catalog, const std::string& method, const sql::Type& type) {
+  if (method != "gin" && method != "gist") return "";
+  const std::string family = FamilyOf(type);
+  if (family == "hstore") return method + "_hstore_ops";
+  const bool scalar = sql::IsOrdered(type) && family != "array" && family != "record" && family != "jsonb";
+  if (!scalar || catalog.FindExtension("btree_" + method) == nullptr) return "";
+  return (method == "gist" ? "gist_" : "") + family + "_ops";
+}
+
 bool IsDefaultOfSomeType(const std::string& method, const std::string& name) {
   for (const sql::TypeInfo& info : sql::AllTypes()) {
     if (DefaultClass(method, sql::Type{info.oid}) == name) return true;
@@ -67,9 +80,10 @@ bool IsDefaultOfSomeType(const std::string& method, const std::string& name) {
 
 }  // namespace
 
-sql::SqlStatus ResolveOperatorClass(const std::string& method, const sql::Type& type,
+sql::SqlStatus ResolveOperatorClass(const catalog::CatalogSnapshot& catalog, const std::string& method, const sql::Type& type,
                                     std::string* name) {
-  const std::string standard = DefaultClass(method, type);
+  std::string standard = DefaultClass(method, type);
+  if (standard.empty()) standard = ExtensionClass(catalog, method, type);
   if (name->empty() && standard.empty()) {
     return sql::SqlStatus("42704", "data type " + sql::TypeName(type) +
                                        " has no default operator class for access method " +
@@ -83,6 +97,7 @@ sql::SqlStatus ResolveOperatorClass(const std::string& method, const sql::Type& 
   bool exists = IsDefaultOfSomeType(method, *name);
   for (const OperatorClass& known : kOperatorClasses) {
     if (known.method != method || known.name != *name) continue;
+    if (!known.extension.empty() && catalog.FindExtension(known.extension) == nullptr) continue;
     if (known.family == FamilyOf(type)) return {};
     exists = true;
   }

@@ -8,12 +8,13 @@
 
 #include "common/sql/error.h"
 #include "common/sql/types.h"
+#include "writer-node/catalog/snapshot.h"
 
 namespace borealis::ddl {
 
 // Checks that the class in *name, or the default one if it is empty, exists for the method and
 // accepts the type. Clears *name if it is the default.
-sql::SqlStatus ResolveOperatorClass(const std::string& method, const sql::Type& type,
+sql::SqlStatus ResolveOperatorClass(const catalog::CatalogSnapshot& catalog, const std::string& method, const sql::Type& type,
                                     std::string* name);
 
 }  // namespace borealis::ddl

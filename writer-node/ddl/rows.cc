@@ -175,7 +175,7 @@ SqlResult<bool> HasRows(Context& c, const TableDescriptor& table) {
 }
 
 SqlStatus FillIndex(Context& c, const TableDescriptor& table, const IndexDescriptor& index) {
-  if (!HasEntries(index)) return {};
+  if (!IsStored(index)) return {};
   SQL_ASSIGN_OR_RETURN(const catalog::IndexExpressions expressions,
                        binder::BindIndexExpressions(table, index, c.StoredOptions()));
   SqlStatus built = catalog::BuildIndex(c.txn(), table, index, expressions, c.eval());

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "writer-node/executor/constraint_errors.h"
+#include "writer-node/executor/exclusion_check.h"
 
 namespace borealis::executor {
 
@@ -11,6 +12,7 @@ SqlStatus CheckDeferrableUnique(ExecState* state, const catalog::TablePtr& table
                                 const std::vector<Row>& values) {
   constexpr uint32_t kEntriesAtOnce = 256;
   if (values.empty()) return {};
+  if (index.is_exclusion()) return CheckExclusion(state, table, index, values);
   const catalog::IndexCodec& codec = state->codec(table).index(index.id);
   std::map<Bytes, const Row*> keys;
   for (const Row& tuple : values) keys.emplace(codec.KeyOfValues(tuple), &tuple);

@@ -130,6 +130,12 @@ class InsertOp final : public DmlOp, public RowInserter {
       SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(key, *value));
       return UpdateExisting(std::move(existing), row, input);
     }
+    for (const IndexId arbiter : insert_.arbiters) {
+      const catalog::IndexDescriptor& index = *table().FindIndex(arbiter);
+      if (!index.is_exclusion()) continue;
+      SQL_ASSIGN_OR_RETURN(const bool excluded, writer_.IsExcluded(index, row));
+      if (excluded) return {};
+    }
     return Write({{}, std::move(row)}, input, all_free);
   }
 

@@ -5,6 +5,7 @@
 
 #include "writer-node/executor/key_ranges.h"
 #include "writer-node/executor/point_keys.h"
+#include "writer-node/executor/postings.h"
 #include "writer-node/executor/row_source.h"
 
 namespace borealis::executor {
@@ -22,12 +23,19 @@ class TableScanOp final : public Operator {
   SqlStatus Open() override {
     Bytes prefix(reader_.codec().primary().prefix());
     walker_.Start(prefix, wire::PrefixEnd(prefix), node_.backward);
+    if (!node_.search) return {};
+    found_.clear();
+    rows_.clear();
+    position_ = 0;
+    batch_ = kFirstBatch;
+    from_ = Bytes();
+    SQL_ASSIGN_OR_RETURN(postings_, OpenPostings(state_, reader_.codec(), *node_.search));
     return {};
   }
 
   SqlResult<bool> Next(Row* row) override {
     for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, walker_.Next(row));
+      SQL_ASSIGN_OR_RETURN(bool more, postings_ != nullptr ? NextFound(row) : walker_.Next(row));
       if (!more) return false;
       SQL_ASSIGN_OR_RETURN(bool passes, state_->Passes(node_.filter, *row));
       if (passes) return true;
@@ -35,10 +43,45 @@ class TableScanOp final : public Operator {
   }
 
  private:
+  static constexpr size_t kFirstBatch = 32, kBatchMax = 1024;
+
+  SqlResult<bool> NextFound(Row* row) {
+    if (position_ == rows_.size()) {
+      SQL_RETURN_IF_ERROR(FetchFound());
+      if (rows_.empty()) return false;
+    }
+    const std::optional<Bytes>& bytes = rows_[position_++];
+    if (!bytes) return SqlStatus("XX001", "index entry without a row in table \"" + node_.table->name + "\"");
+    SQL_RETURN_IF_ERROR(reader_.Decode(*bytes, row));
+    return true;
+  }
+
+  SqlStatus FetchFound() {
+    while (from_ && found_.size() < batch_) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      SQL_ASSIGN_OR_RETURN(from_, postings_->Seek(*from_));
+      if (!from_) break;
+      found_.push_back(Bytes(reader_.codec().primary().prefix()) + *from_);
+      from_ = wire::KeyAfter(*from_);
+    }
+    batch_ = std::min(batch_ * 4, kBatchMax);
+    position_ = 0;
+    SQL_ASSIGN_OR_RETURN(rows_, reader_.FetchSome(found_));
+    found_.erase(found_.begin(), found_.begin() + std::ssize(rows_));
+    return {};
+  }
+
   ExecState* const state_;
   const planner::TableScan& node_;
   RowReader reader_;
   RangeWalker walker_;
+  // The state of a search. Without postings, the walker reads the whole table.
+  std::unique_ptr<Postings> postings_;
+  std::optional<Bytes> from_;  // none at the end
+  size_t batch_ = 0;
+  std::vector<Bytes> found_;  // the keys of rows that are still to be fetched
+  std::vector<std::optional<Bytes>> rows_;
+  size_t position_ = 0;
 };
 
 class IndexScanOp final : public Operator {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "writer-node/executor/constraint_errors.h"
+#include "writer-node/executor/exclusion_check.h"
 #include "writer-node/executor/foreign_key.h"
 
 namespace borealis::executor {
@@ -89,6 +90,29 @@ SqlResult<std::vector<UniqueKey>> TableWriter::UniqueKeysOf(const Row& row) {
   return keys;
 }
 
+SqlResult<bool> TableWriter::IsExcluded(const catalog::IndexDescriptor& index, const Row& row) {
+  SQL_ASSIGN_OR_RETURN(const Row values, IndexValuesOf(index, row));
+  return WouldBeExcluded(state_, codec_, index, values);
+}
+
+SqlStatus TableWriter::PrepareTerms(size_t index, const RowChange& change, Step* step) {
+  const auto entries_of = [&](const Row& row) {
+    return row.empty() ? std::vector<catalog::IndexEntry>() : catalog::EntriesOf(codec_, table().secondary[index], rules_.indexes[index].expressions, &state_->eval, row.data());
+  };
+  SQL_ASSIGN_OR_RETURN(const auto before, entries_of(change.before));
+  SQL_ASSIGN_OR_RETURN(const auto after, entries_of(change.after));
+  const auto lacks = [](const auto& entries, const catalog::IndexEntry& entry) {
+    return !std::ranges::binary_search(entries, entry.key, {}, &catalog::IndexEntry::key);
+  };
+  for (const catalog::IndexEntry& entry : before) {
+    if (lacks(after, entry)) step->entries.push_back({index, entry, std::nullopt});
+  }
+  for (const catalog::IndexEntry& entry : after) {
+    if (lacks(before, entry)) step->entries.push_back({index, std::nullopt, entry});
+  }
+  return {};
+}
+
 SqlResult<TableWriter::Step> TableWriter::Prepare(const RowChange& change) {
   Step step;
   if (!change.before.empty()) step.old_key = codec_.PrimaryKey(change.before.data());
@@ -102,11 +126,16 @@ SqlResult<TableWriter::Step> TableWriter::Prepare(const RowChange& change) {
   for (size_t i = 0; i < rules_.indexes.size(); ++i) {
     const std::vector<size_t>& positions = rules_.indexes[i].positions;
     if (stays && std::all_of(positions.begin(), positions.end(), unchanged)) continue;
+    if (catalog::IsInverted(table().secondary[i])) {
+      SQL_RETURN_IF_ERROR(PrepareTerms(i, change, &step));
+      continue;
+    }
     EntryChange entry;
     entry.index = i;
     SQL_ASSIGN_OR_RETURN(entry.before, EntryOf(i, change.before));
     SQL_ASSIGN_OR_RETURN(entry.after, EntryOf(i, change.after));
-    if ((!entry.before && !entry.after) || (stays && !entry.moves())) continue;
+    if (!entry.before && !entry.after) continue;
+    if (!entry.moves() && entry.before->value == entry.after->value) continue;
     if (IsReferenceable(table().secondary[i])) step.kind = txn::AccessKind::kUpdate;
     step.entries.push_back(std::move(entry));
   }
@@ -175,7 +204,7 @@ SqlStatus TableWriter::WriteNewKeys(const RowChange& change, Step* step) {
     SQL_RETURN_IF_ERROR(changes_.Write(entry.after->key, std::move(entry.after->value),
                                        AccessKindOf(*entry.after)));
     const catalog::IndexDescriptor& index = table().secondary[entry.index];
-    if (!index.deferrable) continue;
+    if (!index.deferrable && !index.is_exclusion()) continue;
     SQL_ASSIGN_OR_RETURN(Row values, IndexValuesOf(index, change.after));
     if (!codec_.index(index.id).CanCollide(values)) continue;
     SQL_RETURN_IF_ERROR(AddValues(std::move(values), &events().unique[entry.index]));

@@ -41,6 +41,8 @@ class TableWriter {
   SqlStatus Complete(Row* row);
   // Returns the keys that must be free for a new row, the primary key first.
   SqlResult<std::vector<UniqueKey>> UniqueKeysOf(const Row& row);
+  // Returns whether a new row would violate the exclusion constraint of that index.
+  SqlResult<bool> IsExcluded(const catalog::IndexDescriptor& index, const Row& row);
 
   // Locks, checks uniqueness, writes, and leaves foreign keys and deferrable constraints to
   // StatementChanges::Finish(). A key that one of the rows gives up is free for another. New rows
@@ -65,6 +67,8 @@ class TableWriter {
 
   SqlResult<std::optional<catalog::IndexEntry>> EntryOf(size_t index, const Row& row);
   SqlResult<Row> IndexValuesOf(const catalog::IndexDescriptor& index, const Row& row);
+  // Adds the entries of an inverted index that go and that come.
+  SqlStatus PrepareTerms(size_t index, const RowChange& change, Step* step);
   SqlResult<Step> Prepare(const RowChange& change);
   SqlStatus RemoveOldKeys(const Step& step);
   SqlStatus RequireFree(std::span<const RowChange> changes, const std::vector<Step>& steps);

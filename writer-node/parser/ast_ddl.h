@@ -19,6 +19,7 @@ enum class ConstraintKind : uint8_t {
   kPrimaryKey,
   kUnique,
   kForeignKey,
+  kExclusion,
   kIdentity,
   kGenerated
 };
@@ -32,6 +33,7 @@ struct SequenceOptions {
   std::optional<QualifiedName> owned_by;  // {"none"} for OWNED BY NONE
   std::optional<RelationName> name;       // SEQUENCE NAME of an identity column
 };
+struct CreateIndexStmt;
 struct ConstraintDef {
   ConstraintKind kind = ConstraintKind::kNotNull;
   std::string name;                    // CONSTRAINT name; "" when absent
@@ -53,6 +55,9 @@ struct ConstraintDef {
   bool identity_always = false;  // kIdentity: ALWAYS, else BY DEFAULT
   SequenceOptions sequence;      // kIdentity
   std::vector<Option> options;   // WITH (fillfactor = n)
+  // kExclusion: its index, and the operator for each element.
+  std::shared_ptr<const CreateIndexStmt> exclusion;
+  std::vector<std::string> exclusion_operators;
   int location = -1;
 };
 

@@ -101,6 +101,8 @@ class Converter {
   ColumnDef ConvertColumn(const ::ColumnDef* node);
   ConstraintDef ConvertConstraint(const ::Constraint* node);
   void ConvertForeignKey(const ::Constraint* node, ConstraintDef* out);
+  void ConvertExclusion(const ::Constraint* node, ConstraintDef* out);
+  IndexElement ConvertIndexElement(const ::IndexElem* element);
   StatementPtr ConvertDrop(const ::DropStmt* node);
   StatementPtr ConvertAlterTable(const ::AlterTableStmt* node);
   AlterCommand ConvertAlterCommand(const ::AlterTableCmd* node);

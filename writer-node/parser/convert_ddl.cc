@@ -188,7 +188,8 @@ ConstraintDef Converter::ConvertConstraint(const ::Constraint* node) {
       ConvertForeignKey(node, &out);
       break;
     case CONSTR_EXCLUSION:
-      Unsupported("an exclusion constraint", node->location);
+      ConvertExclusion(node, &out);
+      break;
     default:
       Unsupported("this kind of constraint", node->location);
   }
@@ -255,13 +256,7 @@ StatementPtr Converter::ConvertCreateTable(const ::CreateStmt* node) {
   return out;
 }
 
-StatementPtr Converter::ConvertIndex(const ::IndexStmt* node) {
-  auto out = std::make_unique<CreateIndexStmt>();
-  out->name = Text(node->idxname);
-  out->table = ConvertRelation(node->relation);
-  out->method = Text(node->accessMethod);
-  CheckTablespace(node->tableSpace);
-  ForEach<::IndexElem>(node->indexParams, [&](const ::IndexElem* element) {
+IndexElement Converter::ConvertIndexElement(const ::IndexElem* element) {
     IndexElement e;
     e.column = Text(element->name);
     e.expr = OptionalExpression(element->expr);
@@ -270,7 +265,31 @@ StatementPtr Converter::ConvertIndex(const ::IndexStmt* node) {
     if (element->opclassopts != nullptr) Unsupported("a parameter of an operator class");
     e.opclass = ConvertName(element->opclass);
     e.collation = ConvertName(element->collation);
-    out->elements.push_back(std::move(e));
+    return e;
+}
+
+void Converter::ConvertExclusion(const ::Constraint* node, ConstraintDef* out) {
+  auto index = std::make_shared<CreateIndexStmt>();
+  index->method = node->access_method != nullptr ? Text(node->access_method) : "btree";
+  ForEach<::List>(node->exclusions, [&](const ::List* pair) {
+    index->elements.push_back(ConvertIndexElement(static_cast<const ::IndexElem*>(linitial(pair))));
+    out->exclusion_operators.push_back(ConvertStrings(static_cast<const ::List*>(lsecond(pair))).back());
+  });
+  index->including = out->including;
+  index->where = OptionalExpression(node->where_clause);
+  index->options = ConvertOptions(node->options);
+  out->kind = ConstraintKind::kExclusion;
+  out->exclusion = std::move(index);
+}
+
+StatementPtr Converter::ConvertIndex(const ::IndexStmt* node) {
+  auto out = std::make_unique<CreateIndexStmt>();
+  out->name = Text(node->idxname);
+  out->table = ConvertRelation(node->relation);
+  out->method = Text(node->accessMethod);
+  CheckTablespace(node->tableSpace);
+  ForEach<::IndexElem>(node->indexParams, [&](const ::IndexElem* element) {
+    out->elements.push_back(ConvertIndexElement(element));
   });
   ForEach<::IndexElem>(node->indexIncludingParams, [&](const ::IndexElem* element) {
     if (element->expr != nullptr) {

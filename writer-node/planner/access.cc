@@ -15,6 +15,9 @@ namespace {
 // The share of an ordered scan that is expected to run below a LIMIT.
 constexpr double kLimitedShare = 0.1;
 constexpr double kVirtualKeyRows = 5;
+// Statistics know nothing of terms, so a search is expected to find this share of the rows. Each
+// costs an entry in a few lists, and a fetch.
+constexpr double kSearchShare = 0.01, kSearchRowCost = 4;
 
 std::vector<const sql::Expr*> MovableConditions(const std::vector<Conjunct*>& conjuncts) {
   std::vector<const sql::Expr*> out;
@@ -314,7 +317,14 @@ Rel Planner::PlanTable(const binder::From& from, std::vector<Conjunct*> conjunct
   const std::vector<const sql::Expr*> conditions = MovableConditions(conjuncts);
   IndexPathFinder finder(*this, from);
   std::vector<IndexPath> paths = finder.FindAll(conditions);
-  const PathChoice choice = ChoosePath(*this, from, &paths, sort);
+  PathChoice choice = ChoosePath(*this, from, &paths, sort);
+  std::optional<IndexSearch> search = finder.FindSearch(conditions);
+  const double found = std::max(1.0, RowCount(*from.table) * kSearchShare);
+  if (search && found * kSearchRowCost < choice.cost) {
+    choice = {&paths.front(), false, found, found * kSearchRowCost};
+  } else {
+    search.reset();
+  }
   Rel rel = DescribePath(from, *choice.path, choice.backward);
   rel.ids = IdsOf(from.columns);
   for (Conjunct* conjunct : conjuncts) conjunct->used = true;
@@ -322,6 +332,7 @@ Rel Planner::PlanTable(const binder::From& from, std::vector<Conjunct*> conjunct
     return InAllMatches(*choice.path, &IndexMatch::exact, conjunct->expr);
   });
   rel.node = MakeScan(*this, from, choice, conjuncts);
+  if (search) static_cast<TableScan&>(*rel.node).search = std::move(search);
   const double passing =
       choice.rows <= 1 ? 1 : RowCount(*from.table) * Selectivity(*this, from, conditions);
   rel.node->rows = std::max(1.0, std::min(choice.rows, passing));

@@ -133,6 +133,24 @@ class Describer {
     if (!parts.empty()) Detail("Index Cond", "(" + Joined(parts, " AND ") + ")");
   }
 
+  void DescribeSearch(const TableScan& scan) {
+    Type("Inverted Index Scan");
+    const IndexSearch* first = &*scan.search;
+    while (first->argument == nullptr) first = &first->parts.front();
+    Using(scan, first->index);
+    IndexCondition({SearchText(*scan.search)});
+  }
+
+  std::string SearchText(const IndexSearch& search) {
+    if (search.argument != nullptr) {
+      index_ = table_->FindIndex(search.index);
+      return KeyCondition(search.column, std::string(search.op).c_str(), ExprText(*search.argument));
+    }
+    Texts parts;
+    for (const IndexSearch& part : search.parts) parts.push_back("(" + SearchText(part) + ")");
+    return Joined(parts, search.any_of ? " OR " : " AND ");
+  }
+
   void DescribePointGet(const PointGet& get) {
     Type("Point Get");
     Using(get, get.index);
@@ -265,6 +283,7 @@ class Describer {
       case NodeKind::kValues:
         return Type("Values Scan");
       case NodeKind::kTableScan:
+        if (As<TableScan>().search) return DescribeSearch(As<TableScan>());
         return Type("Seq Scan", As<TableScan>().backward ? "Seq Scan Backward" : "");
       case NodeKind::kIndexScan:
         return DescribeIndexScan(As<IndexScan>());

@@ -133,9 +133,7 @@ bool AllImply(const Conditions& conditions, const sql::Expr& conclusion) {
 
 std::optional<IndexPathFinder::BoundIndex> IndexPathFinder::BindIndex(
     const catalog::IndexDescriptor& index) const {
-  if (index.state != catalog::IndexState::kPublic || !catalog::HasEntries(index)) {
-    return std::nullopt;
-  }
+  if (index.state != catalog::IndexState::kPublic) return std::nullopt;
   const catalog::TableDescriptor& table = *from_.table;
   catalog::IndexExpressions expressions;
   if (!index.predicate_sql.empty() ||
@@ -164,6 +162,10 @@ std::optional<IndexPathFinder::BoundIndex> IndexPathFinder::BindIndex(
   return out;
 }
 
+bool IndexPathFinder::Covers(const BoundIndex& index, const Conditions& conditions) {
+  return index.predicate == nullptr || AllImply(conditions, *index.predicate);
+}
+
 void IndexPathFinder::AddConditions(const Conditions& conditions, bool subselects,
                                     Conjunction* out) const {
   for (const sql::Expr* condition : conditions) {
@@ -182,9 +184,7 @@ void IndexPathFinder::AddConditions(const Conditions& conditions, bool subselect
 
 std::optional<IndexMatch> IndexPathFinder::Match(const BoundIndex& index,
                                                  const Conjunction& conditions) const {
-  if (index.predicate != nullptr && !AllImply(conditions.all, *index.predicate)) {
-    return std::nullopt;
-  }
+  if (!Covers(index, conditions.all)) return std::nullopt;
   const catalog::IndexDescriptor& descriptor = *index.descriptor;
   IndexMatch match;
   match.index = &descriptor;
@@ -259,7 +259,7 @@ std::vector<IndexPath> IndexPathFinder::FindAll(const Conditions& conditions) {
   indexes_.clear();
   indexes_.push_back(*BindIndex(from_.table->primary));
   for (const catalog::IndexDescriptor& index : from_.table->secondary) {
-    if (conditions.empty() && !index.predicate_sql.empty()) continue;
+    if (!catalog::HasEntries(index) || (conditions.empty() && !index.predicate_sql.empty())) continue;
     if (auto bound = BindIndex(index)) indexes_.push_back(std::move(*bound));
   }
   Conjunction all;

@@ -34,6 +34,8 @@ class IndexPathFinder {
   // Uses equalities without sub-selects only. Requires a public index without a predicate.
   IndexMatch MatchEqualities(const catalog::IndexDescriptor& index,
                              const std::vector<const sql::Expr*>& conditions);
+  // Returns what inverted indexes can say about the conditions (index_search.cc).
+  std::optional<IndexSearch> FindSearch(const std::vector<const sql::Expr*>& conditions) const;
 
  private:
   // An index with its expressions over the column numbers of `from`.
@@ -49,6 +51,10 @@ class IndexPathFinder {
   };
 
   std::optional<BoundIndex> BindIndex(const catalog::IndexDescriptor& index) const;
+  // Returns whether the index has all rows that satisfy the conditions.
+  static bool Covers(const BoundIndex& index, const std::vector<const sql::Expr*>& conditions);
+  std::optional<IndexSearch> Search(const std::vector<BoundIndex>& indexes, const std::vector<const sql::Expr*>& conditions, bool any_of) const;
+  std::optional<IndexSearch> SearchCall(const std::vector<BoundIndex>& indexes, const sql::Expr& call) const;
   void AddConditions(const std::vector<const sql::Expr*>& conditions, bool subselects,
                      Conjunction* out) const;
   std::optional<IndexMatch> Match(const BoundIndex& index, const Conjunction& conditions) const;

@@ -20,14 +20,6 @@ bool CompareAlike(const sql::Type& a, const sql::Type& b) {
          (IsIntegerType(a) && IsIntegerType(b));
 }
 
-bool ReadsTable(const Planner& planner, const binder::From& from, const sql::Expr& expr) {
-  if (expr.kind == ExprKind::kConst || expr.kind == ExprKind::kParam) return false;
-  std::set<int> ids;
-  binder::CollectColumns(*planner.statement_, expr, &ids);
-  return std::any_of(from.columns.begin(), from.columns.end(),
-                     [&ids](const binder::BoundColumn& column) { return ids.contains(column.id); });
-}
-
 // Sets the operator for a key on the given side.
 bool ReadOperator(std::string_view name, bool key_on_left, KeyCondition* out) {
   if (name == "=" || name == "<>") {
@@ -44,6 +36,14 @@ bool ReadOperator(std::string_view name, bool key_on_left, KeyCondition* out) {
 }
 
 }  // namespace
+
+bool ReadsTable(const Planner& planner, const binder::From& from, const sql::Expr& expr) {
+  if (expr.kind == ExprKind::kConst || expr.kind == ExprKind::kParam) return false;
+  std::set<int> ids;
+  binder::CollectColumns(*planner.statement_, expr, &ids);
+  return std::any_of(from.columns.begin(), from.columns.end(),
+                     [&ids](const binder::BoundColumn& column) { return ids.contains(column.id); });
+}
 
 bool IsIntegerType(const sql::Type& type) {
   const sql::TypeOid oid = sql::BaseType(type).oid;

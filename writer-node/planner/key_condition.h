@@ -45,6 +45,9 @@ bool ComparesAsKey(const KeyCondition& condition, const sql::Type& key);
 // key of that type; null if there is none. An integer may be wider than the key.
 ExprPtr ValueForKey(const KeyCondition& condition, size_t value, const sql::Type& key);
 
+// Returns whether `expr` depends on the row of `from`.
+bool ReadsTable(const Planner& planner, const binder::From& from, const sql::Expr& expr);
+
 bool IsIntegerType(const sql::Type& type);
 
 }  // namespace borealis::planner

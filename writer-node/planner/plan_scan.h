@@ -20,10 +20,23 @@ struct TableAccess {
   // accesses recorded) by the node above that changes or locks them; nothing for the scan to do.
 };
 
+// Asks inverted indexes for the rows that may satisfy `column op argument`, or without an argument
+// for those in all parts, or in any.
+struct IndexSearch {
+  IndexId index = {};
+  size_t column = 0;
+  std::string_view op = {};
+  ExprPtr argument = {};  // over parameters
+  bool any_of = false;
+  std::vector<IndexSearch> parts = {};
+};
+
 // All rows of the table in the primary key's order.
 struct TableScan final : PlanNode, TableAccess {
   TableScan() : PlanNode(NodeKind::kTableScan) {}
   bool backward = false;
+  // Only the rows that it finds can pass the filter. Requires a forward scan.
+  std::optional<IndexSearch> search;
 };
 
 // Rows whose whole key of a unique index is given. A key with a NULL finds nothing. Duplicates

@@ -89,6 +89,12 @@ SettingDefinition Real(std::string_view name, std::string_view value, double min
   return definition;
 }
 
+SettingDefinition Threshold(std::string_view name, std::string_view value) {
+  SettingDefinition definition = Real(name, value, 0, 1);
+  definition.description = "The similarity from which a trigram operator is true.";
+  return definition;
+}
+
 void AddOwn(std::vector<SettingDefinition>* all) {
   const std::vector<std::string_view> isolations = {"serializable", "repeatable read",
                                                     "read committed", "read uncommitted"};
@@ -261,6 +267,9 @@ void AddPlannerSettings(std::vector<SettingDefinition>* all) {
        Real("jit_optimize_above_cost", "500000", -1, DBL_MAX),
        Real("parallel_setup_cost", "1000", 0, DBL_MAX),
        Real("parallel_tuple_cost", "0.1", 0, DBL_MAX),
+       Threshold("pg_trgm.similarity_threshold", "0.3"),
+       Threshold("pg_trgm.strict_word_similarity_threshold", "0.5"),
+       Threshold("pg_trgm.word_similarity_threshold", "0.6"),
        Real("random_page_cost", "4", 0, DBL_MAX),
        Real("seq_page_cost", "1", 0, DBL_MAX),
        Number(kOther, "default_statistics_target", "100", 1, 10000, kNoEffect),
