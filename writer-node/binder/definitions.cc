@@ -204,7 +204,9 @@ sql::SqlResult<std::string> Definitions::Index(const catalog::TableDescriptor& t
          sql::QuoteIdentifier(index.name) + " ON " + target + " " + body;
 }
 
-sql::SqlResult<std::string> Definitions::IndexBody(const catalog::TableDescriptor& table, const catalog::IndexDescriptor& index, bool exclusion) const {
+sql::SqlResult<std::string> Definitions::IndexBody(const catalog::TableDescriptor& table,
+                                                   const catalog::IndexDescriptor& index,
+                                                   bool exclusion) const {
   std::string text = "USING " + index.method + " (";
   for (const catalog::IndexColumn& key : index.columns) {
     SQL_ASSIGN_OR_RETURN(const std::string name, IndexKey(table, key));

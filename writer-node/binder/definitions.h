@@ -32,7 +32,9 @@ class Definitions {
   sql::SqlResult<std::string> Index(const catalog::TableDescriptor& table,
                                     const catalog::IndexDescriptor& index, int column) const;
   // Returns the part from USING on; with `exclusion`, as the constraint spells it.
-  sql::SqlResult<std::string> IndexBody(const catalog::TableDescriptor& table, const catalog::IndexDescriptor& index, bool exclusion) const;
+  sql::SqlResult<std::string> IndexBody(const catalog::TableDescriptor& table,
+                                        const catalog::IndexDescriptor& index,
+                                        bool exclusion) const;
   sql::SqlResult<std::string> Constraint(const catalog::TableDescriptor& table,
                                          const catalog::ConstraintDescriptor& constraint) const;
   sql::SqlResult<std::string> DomainCheck(const catalog::TypeDescriptor& domain,

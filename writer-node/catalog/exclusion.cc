@@ -18,7 +18,8 @@ sql::SqlStatus VisitExclusionEntries(txn::Txn* txn, sql::EvalContext* eval, txn:
   spec.rows_max = static_cast<uint32_t>(std::min<size_t>(limit, 1024));
   while (true) {
     if (eval->session != nullptr) SQL_RETURN_IF_ERROR(eval->session->CheckCancel());
-    SQL_ASSIGN_OR_RETURN_BASE(const txn::ScanPage page, txn->Scan(spec, txn::ReadRecord::kByCaller));
+    SQL_ASSIGN_OR_RETURN_BASE(const txn::ScanPage page,
+                              txn->Scan(spec, txn::ReadRecord::kByCaller));
     for (const txn::KeyValue& entry : page.rows) {
       sql::Row values;
       for (ByteReader in(entry.value); in.left() > 0;) {
@@ -42,7 +43,8 @@ sql::SqlResult<sql::ExprPtr> BindExclusionOperator(const TableDescriptor& table,
                        sql::BuildOperator(op, sql::MakeColumn(0, type), sql::MakeColumn(1, type)));
   if (op == "=" || op == "<>" || op == "&&" || op == "-|-") return test;
   const std::string name = sql::TypeName(type);
-  return sql::SqlStatus("42809", "operator " + op + "(" + name + "," + name + ") is not commutative")
+  return sql::SqlStatus("42809",
+                        "operator " + op + "(" + name + "," + name + ") is not commutative")
       .WithDetail("Only commutative operators can be used in exclusion constraints.");
 }
 

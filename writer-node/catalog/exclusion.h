@@ -3,10 +3,10 @@
 //   key    prefix(index), the columns WITH =, [the range WITH &&], the primary key's columns
 //   value  the values of all columns
 //
-// Rows that agree in the columns WITH = form a *group*; only rows of one group can conflict. Whoever
-// checks a group takes an UPDATE lock on its key, which is never written. So of two transactions
-// that add to one group, the second sees the first's entries or loses against its lock, on whichever
-// writers they run.
+// Rows that agree in the columns WITH = form a *group*; only rows of one group can conflict.
+// Whoever checks a group takes an UPDATE lock on its key, which is never written. So of two
+// transactions that add to one group, the second sees the first's entries or loses against its
+// lock, on whichever writers they run.
 //
 // If the only other column is a range WITH &&, a group is ordered by it. Among ranges sorted by
 // their lower bounds, some two neighbors overlap whenever any two do; and the older rows are
@@ -42,8 +42,8 @@ class ExclusionIndex {
   sql::SqlResult<std::optional<sql::Row>> FindRival(txn::Txn* txn, sql::EvalContext* eval,
                                                     const sql::Row& values, bool stored);
   // Returns "Key (...)=(...) conflicts with <which>key (...)=(...)."
-  std::string DescribeConflict(const sql::Row& values, const sql::Row& rival, std::string_view which,
-                               const sql::EvalContext& eval) const;
+  std::string DescribeConflict(const sql::Row& values, const sql::Row& rival,
+                               std::string_view which, const sql::EvalContext& eval) const;
 
  private:
   Bytes Position(const sql::Row& values) const;
@@ -52,8 +52,8 @@ class ExclusionIndex {
   const TableCodec& codec_;
   const IndexDescriptor& index_;
   const IndexCodec& key_;
-  std::vector<size_t> others_;  // the columns that are not compared for equality
-  bool ordered_ = false;        // neighbors are enough
+  std::vector<size_t> others_;           // the columns that are not compared for equality
+  bool ordered_ = false;                 // neighbors are enough
   std::vector<sql::ExprPtr> operators_;  // parallel to others_, bound at first use
 };
 

@@ -21,7 +21,10 @@ sql::SqlStatus DuplicatedKey(const TableDescriptor& table, const IndexDescriptor
   return error;
 }
 
-sql::SqlResult<std::vector<IndexEntry>> EntriesOfValues(const TableCodec& codec, const IndexDescriptor& index, const sql::Row& values, const sql::Datum* row) {
+sql::SqlResult<std::vector<IndexEntry>> EntriesOfValues(const TableCodec& codec,
+                                                        const IndexDescriptor& index,
+                                                        const sql::Row& values,
+                                                        const sql::Datum* row) {
   std::vector<IndexEntry> entries;
   if (HasEntries(index)) {
     entries.push_back(codec.EntryOfValues(codec.index(index.id), values, row));
@@ -35,7 +38,8 @@ sql::SqlResult<std::vector<IndexEntry>> EntriesOfValues(const TableCodec& codec,
 }
 
 // Fails with 23P01 if a row that the index holds already conflicts with these values.
-sql::SqlStatus CheckNoRival(txn::Txn* txn, sql::EvalContext* eval, const IndexDescriptor& index, ExclusionIndex* exclusion, const sql::Row& values) {
+sql::SqlStatus CheckNoRival(txn::Txn* txn, sql::EvalContext* eval, const IndexDescriptor& index,
+                            ExclusionIndex* exclusion, const sql::Row& values) {
   if (!exclusion->CanConflict(values)) return {};
   SQL_ASSIGN_OR_RETURN(const auto rival, exclusion->FindRival(txn, eval, values, false));
   if (!rival) return {};
@@ -77,10 +81,13 @@ sql::SqlResult<std::optional<IndexEntry>> EntryOf(const TableCodec& codec,
   return entries.empty() ? std::nullopt : std::optional(std::move(entries[0]));
 }
 
-sql::SqlResult<std::vector<IndexEntry>> EntriesOf(const TableCodec& codec, const IndexDescriptor& index,
-    const IndexExpressions& expressions, sql::EvalContext* eval, const sql::Datum* row) {
+sql::SqlResult<std::vector<IndexEntry>> EntriesOf(const TableCodec& codec,
+                                                  const IndexDescriptor& index,
+                                                  const IndexExpressions& expressions,
+                                                  sql::EvalContext* eval, const sql::Datum* row) {
   if (!IsStored(index)) return std::vector<IndexEntry>();
-  SQL_ASSIGN_OR_RETURN(const auto values, IndexValues(codec.index(index.id), expressions, eval, row));
+  SQL_ASSIGN_OR_RETURN(const auto values,
+                       IndexValues(codec.index(index.id), expressions, eval, row));
   if (!values) return std::vector<IndexEntry>();
   return EntriesOfValues(codec, index, *values, row);
 }
@@ -142,7 +149,8 @@ sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const Ind
       if (exclusion) SQL_RETURN_IF_ERROR(CheckNoRival(txn, eval, index, &*exclusion, *values));
       SQL_ASSIGN_OR_RETURN(const auto entries, EntriesOfValues(codec, index, *values, row.data()));
       for (const IndexEntry& entry : entries) {
-        SQL_RETURN_IF_BASE_ERROR(txn->Put(entry.key, entry.value, wire::AccessKind::kWriteUnchecked));
+        SQL_RETURN_IF_BASE_ERROR(
+            txn->Put(entry.key, entry.value, wire::AccessKind::kWriteUnchecked));
       }
     }
     more = page.more;

@@ -36,8 +36,10 @@ sql::SqlResult<std::optional<sql::Row>> IndexValues(const IndexCodec& index,
                                                     sql::EvalContext* eval, const sql::Datum* row);
 
 // Returns the row's entries in an index of any kind, sorted. 54000 if a key is too long.
-sql::SqlResult<std::vector<IndexEntry>> EntriesOf(const TableCodec& codec, const IndexDescriptor& index,
-    const IndexExpressions& expressions, sql::EvalContext* eval, const sql::Datum* row);
+sql::SqlResult<std::vector<IndexEntry>> EntriesOf(const TableCodec& codec,
+                                                  const IndexDescriptor& index,
+                                                  const IndexExpressions& expressions,
+                                                  sql::EvalContext* eval, const sql::Datum* row);
 // Returns the row's entry, or none if the index omits the row or is inverted.
 sql::SqlResult<std::optional<IndexEntry>> EntryOf(const TableCodec& codec,
                                                   const IndexDescriptor& index,

@@ -18,7 +18,8 @@ std::vector<IndexEntry> InvertedEntries(const TableCodec& codec, const IndexDesc
   const ByteView prefix = codec.index(index.id).prefix();
   std::vector<IndexEntry> entries;
   for (size_t i = 0; i < values.size(); ++i) {
-    for (const Bytes& term : sql::TermsOf(TermSourceOf(codec.table(), index.columns[i]), values[i])) {
+    for (const Bytes& term :
+         sql::TermsOf(TermSourceOf(codec.table(), index.columns[i]), values[i])) {
       entries.emplace_back().key = TermPrefix(prefix, i, term, true) + row_columns;
     }
   }

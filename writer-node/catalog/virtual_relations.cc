@@ -146,7 +146,8 @@ void AddIndex(RowMaker& rows, const TableDescriptor& table, const IndexDescripto
   rows.Add().Int("indexrelid", index.oid).Int("indrelid", table.oid);
   rows.Count("indnatts", keys.size()).Count("indnkeyatts", index.columns.size());
   rows.Bool("indisunique", index.unique).Bool("indisprimary", primary);
-  rows.Bool("indnullsnotdistinct", index.nulls_not_distinct).Bool("indisexclusion", index.is_exclusion());
+  rows.Bool("indnullsnotdistinct", index.nulls_not_distinct)
+      .Bool("indisexclusion", index.is_exclusion());
   rows.Bool("indimmediate", constraint == nullptr || !constraint->deferrable);
   rows.Bool("indisclustered", index.clustered).Bool("indisready", true).Bool("indislive", true);
   rows.Bool("indisvalid", index.state == IndexState::kPublic);

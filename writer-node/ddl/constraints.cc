@@ -200,7 +200,10 @@ SqlStatus AddKeyConstraint(Context& c, TableDescriptor* table, IndexDescriptor i
   if (index.primary && index.deferrable)
     return sql::FeatureNotSupported("a deferrable primary key");
   if (index.name.empty())
-    index.name = ChooseIndexName(c, *table, index, index.primary ? "pkey" : index.unique ? "key" : "excl");
+    index.name = ChooseIndexName(c, *table, index,
+                                 index.primary  ? "pkey"
+                                 : index.unique ? "key"
+                                                : "excl");
   if (table->FindIndex(index.name) != nullptr) {
     return {"42P07", "relation " + Quoted(index.name) + " already exists"};
   }
@@ -213,7 +216,9 @@ SqlStatus AddKeyConstraint(Context& c, TableDescriptor* table, IndexDescriptor i
   }
   ConstraintDescriptor constraint;
   constraint.name = index.name;
-  constraint.type = index.primary ? ConstraintType::kPrimaryKey : index.unique ? ConstraintType::kUnique : ConstraintType::kExclusion;
+  constraint.type = index.primary  ? ConstraintType::kPrimaryKey
+                    : index.unique ? ConstraintType::kUnique
+                                   : ConstraintType::kExclusion;
   constraint.index = index.id;
   constraint.deferrable = index.deferrable;
   constraint.initially_deferred = initially_deferred;

@@ -31,6 +31,7 @@ SqlStatus CheckConstraintNameIsFree(const TableDescriptor& table, const std::str
 // Checks the rows against a check constraint or foreign key.
 SqlStatus ValidateConstraint(Context& c, const TableDescriptor& table,
                              const ConstraintDescriptor& constraint);
-SqlStatus AddExclusion(Context& c, TableDescriptor* table, const parser::ConstraintDef& definition, bool is_new);  // exclusion.cc
+SqlStatus AddExclusion(Context& c, TableDescriptor* table, const parser::ConstraintDef& definition,
+                       bool is_new);  // exclusion.cc
 
 }  // namespace borealis::ddl

@@ -214,7 +214,8 @@ void AddRowId(TableDescriptor* table) {
   table->columns.push_back(std::move(column));
 }
 
-SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& table, const parser::CreateIndexStmt& statement) {
+SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& table,
+                                         const parser::CreateIndexStmt& statement) {
   SQL_RETURN_IF_ERROR(CheckMethod(statement));
   IndexDescriptor index;
   index.method = statement.method;

@@ -9,7 +9,8 @@
 namespace borealis::ddl {
 
 // Returns the index that the statement asks for, without a name or an id.
-SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& table, const parser::CreateIndexStmt& statement);
+SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& table,
+                                         const parser::CreateIndexStmt& statement);
 SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement);
 SqlStatus Reindex(Context& c, const parser::ReindexStmt& statement);
 

@@ -62,11 +62,13 @@ std::string DefaultClass(const std::string& method, const sql::Type& type) {
 }
 
 // Returns the default class that an installed extension adds; "" if there is none.
-std::string ExtensionClass(const catalog::CatalogSnapshot& catalog, const std::string& method, const sql::Type& type) {
+std::string ExtensionClass(const catalog::CatalogSnapshot& catalog, const std::string& method,
+                           const sql::Type& type) {
   if (method != "gin" && method != "gist") return "";
   const std::string family = FamilyOf(type);
   if (family == "hstore") return method + "_hstore_ops";
-  const bool scalar = sql::IsOrdered(type) && family != "array" && family != "record" && family != "jsonb";
+  const bool scalar =
+      sql::IsOrdered(type) && family != "array" && family != "record" && family != "jsonb";
   if (!scalar || catalog.FindExtension("btree_" + method) == nullptr) return "";
   return (method == "gist" ? "gist_" : "") + family + "_ops";
 }
@@ -80,7 +82,8 @@ bool IsDefaultOfSomeType(const std::string& method, const std::string& name) {
 
 }  // namespace
 
-sql::SqlStatus ResolveOperatorClass(const catalog::CatalogSnapshot& catalog, const std::string& method, const sql::Type& type,
+sql::SqlStatus ResolveOperatorClass(const catalog::CatalogSnapshot& catalog,
+                                    const std::string& method, const sql::Type& type,
                                     std::string* name) {
   std::string standard = DefaultClass(method, type);
   if (standard.empty()) standard = ExtensionClass(catalog, method, type);

@@ -14,7 +14,8 @@ namespace borealis::ddl {
 
 // Checks that the class in *name, or the default one if it is empty, exists for the method and
 // accepts the type. Clears *name if it is the default.
-sql::SqlStatus ResolveOperatorClass(const catalog::CatalogSnapshot& catalog, const std::string& method, const sql::Type& type,
+sql::SqlStatus ResolveOperatorClass(const catalog::CatalogSnapshot& catalog,
+                                    const std::string& method, const sql::Type& type,
                                     std::string* name);
 
 }  // namespace borealis::ddl

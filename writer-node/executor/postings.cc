@@ -123,7 +123,8 @@ class PostingsOpener {
     if (search.argument == nullptr) {
       return Combine(!search.any_of, search.parts, [this](const auto& part) { return Open(part); });
     }
-    const catalog::IndexColumn& column = codec_.table().FindIndex(search.index)->columns[search.column];
+    const catalog::IndexColumn& column =
+        codec_.table().FindIndex(search.index)->columns[search.column];
     SQL_ASSIGN_OR_RETURN(const Datum argument, state_->Eval(*search.argument));
     SQL_ASSIGN_OR_RETURN(const sql::TermSearch terms,
                          sql::SearchFor(catalog::TermSourceOf(codec_.table(), column), search.op,
@@ -154,7 +155,8 @@ class PostingsOpener {
     const ByteView index = codec_.index(in.index).prefix();
     Bytes first = catalog::TermPrefix(index, in.column, search.first, search.kind == kTerm);
     if (search.kind == kTerm) return PostingsPtr(std::make_unique<TermPostings>(state_, first));
-    return Gather({first, wire::PrefixEnd(catalog::TermPrefix(index, in.column, search.last, false))});
+    return Gather(
+        {first, wire::PrefixEnd(catalog::TermPrefix(index, in.column, search.last, false))});
   }
 
   // The rows of several terms are not in order, so they are all fetched and sorted.
@@ -180,7 +182,8 @@ class PostingsOpener {
 
 }  // namespace
 
-SqlResult<std::unique_ptr<Postings>> OpenPostings(ExecState* state, const catalog::TableCodec& codec,
+SqlResult<std::unique_ptr<Postings>> OpenPostings(ExecState* state,
+                                                  const catalog::TableCodec& codec,
                                                   const planner::IndexSearch& search) {
   return PostingsOpener(state, codec).Open(search);
 }

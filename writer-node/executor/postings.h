@@ -18,7 +18,8 @@ class Postings {
 
 // Evaluates the search's arguments. Returns null if they rule out no row, as with a pattern of
 // wildcards alone, or so few that reading the whole table is better.
-SqlResult<std::unique_ptr<Postings>> OpenPostings(ExecState* state, const catalog::TableCodec& codec,
+SqlResult<std::unique_ptr<Postings>> OpenPostings(ExecState* state,
+                                                  const catalog::TableCodec& codec,
                                                   const planner::IndexSearch& search);
 
 }  // namespace borealis::executor

@@ -51,7 +51,8 @@ class TableScanOp final : public Operator {
       if (rows_.empty()) return false;
     }
     const std::optional<Bytes>& bytes = rows_[position_++];
-    if (!bytes) return SqlStatus("XX001", "index entry without a row in table \"" + node_.table->name + "\"");
+    if (!bytes)
+      return SqlStatus("XX001", "index entry without a row in table \"" + node_.table->name + "\"");
     SQL_RETURN_IF_ERROR(reader_.Decode(*bytes, row));
     return true;
   }

@@ -97,7 +97,10 @@ SqlResult<bool> TableWriter::IsExcluded(const catalog::IndexDescriptor& index, c
 
 SqlStatus TableWriter::PrepareTerms(size_t index, const RowChange& change, Step* step) {
   const auto entries_of = [&](const Row& row) {
-    return row.empty() ? std::vector<catalog::IndexEntry>() : catalog::EntriesOf(codec_, table().secondary[index], rules_.indexes[index].expressions, &state_->eval, row.data());
+    return row.empty()
+               ? std::vector<catalog::IndexEntry>()
+               : catalog::EntriesOf(codec_, table().secondary[index],
+                                    rules_.indexes[index].expressions, &state_->eval, row.data());
   };
   SQL_ASSIGN_OR_RETURN(const auto before, entries_of(change.before));
   SQL_ASSIGN_OR_RETURN(const auto after, entries_of(change.after));

@@ -257,15 +257,15 @@ StatementPtr Converter::ConvertCreateTable(const ::CreateStmt* node) {
 }
 
 IndexElement Converter::ConvertIndexElement(const ::IndexElem* element) {
-    IndexElement e;
-    e.column = Text(element->name);
-    e.expr = OptionalExpression(element->expr);
-    e.descending = element->ordering == SORTBY_DESC;
-    e.nulls = ConvertNulls(element->nulls_ordering);
-    if (element->opclassopts != nullptr) Unsupported("a parameter of an operator class");
-    e.opclass = ConvertName(element->opclass);
-    e.collation = ConvertName(element->collation);
-    return e;
+  IndexElement e;
+  e.column = Text(element->name);
+  e.expr = OptionalExpression(element->expr);
+  e.descending = element->ordering == SORTBY_DESC;
+  e.nulls = ConvertNulls(element->nulls_ordering);
+  if (element->opclassopts != nullptr) Unsupported("a parameter of an operator class");
+  e.opclass = ConvertName(element->opclass);
+  e.collation = ConvertName(element->collation);
+  return e;
 }
 
 void Converter::ConvertExclusion(const ::Constraint* node, ConstraintDef* out) {
@@ -273,7 +273,8 @@ void Converter::ConvertExclusion(const ::Constraint* node, ConstraintDef* out) {
   index->method = node->access_method != nullptr ? Text(node->access_method) : "btree";
   ForEach<::List>(node->exclusions, [&](const ::List* pair) {
     index->elements.push_back(ConvertIndexElement(static_cast<const ::IndexElem*>(linitial(pair))));
-    out->exclusion_operators.push_back(ConvertStrings(static_cast<const ::List*>(lsecond(pair))).back());
+    out->exclusion_operators.push_back(
+        ConvertStrings(static_cast<const ::List*>(lsecond(pair))).back());
   });
   index->including = out->including;
   index->where = OptionalExpression(node->where_clause);

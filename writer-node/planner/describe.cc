@@ -144,7 +144,8 @@ class Describer {
   std::string SearchText(const IndexSearch& search) {
     if (search.argument != nullptr) {
       index_ = table_->FindIndex(search.index);
-      return KeyCondition(search.column, std::string(search.op).c_str(), ExprText(*search.argument));
+      return KeyCondition(search.column, std::string(search.op).c_str(),
+                          ExprText(*search.argument));
     }
     Texts parts;
     for (const IndexSearch& part : search.parts) parts.push_back("(" + SearchText(part) + ")");

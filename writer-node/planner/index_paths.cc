@@ -259,7 +259,8 @@ std::vector<IndexPath> IndexPathFinder::FindAll(const Conditions& conditions) {
   indexes_.clear();
   indexes_.push_back(*BindIndex(from_.table->primary));
   for (const catalog::IndexDescriptor& index : from_.table->secondary) {
-    if (!catalog::HasEntries(index) || (conditions.empty() && !index.predicate_sql.empty())) continue;
+    if (!catalog::HasEntries(index) || (conditions.empty() && !index.predicate_sql.empty()))
+      continue;
     if (auto bound = BindIndex(index)) indexes_.push_back(std::move(*bound));
   }
   Conjunction all;

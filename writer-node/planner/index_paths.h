@@ -53,8 +53,11 @@ class IndexPathFinder {
   std::optional<BoundIndex> BindIndex(const catalog::IndexDescriptor& index) const;
   // Returns whether the index has all rows that satisfy the conditions.
   static bool Covers(const BoundIndex& index, const std::vector<const sql::Expr*>& conditions);
-  std::optional<IndexSearch> Search(const std::vector<BoundIndex>& indexes, const std::vector<const sql::Expr*>& conditions, bool any_of) const;
-  std::optional<IndexSearch> SearchCall(const std::vector<BoundIndex>& indexes, const sql::Expr& call) const;
+  std::optional<IndexSearch> Search(const std::vector<BoundIndex>& indexes,
+                                    const std::vector<const sql::Expr*>& conditions,
+                                    bool any_of) const;
+  std::optional<IndexSearch> SearchCall(const std::vector<BoundIndex>& indexes,
+                                        const sql::Expr& call) const;
   void AddConditions(const std::vector<const sql::Expr*>& conditions, bool subselects,
                      Conjunction* out) const;
   std::optional<IndexMatch> Match(const BoundIndex& index, const Conjunction& conditions) const;

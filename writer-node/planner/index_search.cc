@@ -31,7 +31,8 @@ std::optional<IndexSearch> IndexPathFinder::SearchCall(const std::vector<BoundIn
     sql::FoldConstants(&key);
     for (const BoundIndex& index : indexes) {
       for (size_t i = 0; i < index.keys.size(); ++i) {
-        const sql::TermSource source = catalog::TermSourceOf(*from_.table, index.descriptor->columns[i]);
+        const sql::TermSource source =
+            catalog::TermSourceOf(*from_.table, index.descriptor->columns[i]);
         if (!sql::Equal(WithoutRelabel(*index.keys[i]), *key) ||
             !sql::IsSearchable(source, op, argument.type)) {
           continue;

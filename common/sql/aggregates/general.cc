@@ -102,7 +102,7 @@ void AddGeneralAggregates(AggregateTable* table) {
   for (const TypeOid type :
        {kInt2,  kInt4, kInt8,  kFloat4, kFloat8,    kNumeric,     kText,     kBpchar,
         kOid,   kDate, kTime,  kTimetz, kTimestamp, kTimestamptz, kInterval, kInet,
-        kMoney, kTid,  kPgLsn, kXid8,   kAnyArray,  kAnyEnum, kCitext}) {
+        kMoney, kTid,  kPgLsn, kXid8,   kAnyArray,  kAnyEnum,     kCitext}) {
     if (type != kAnyArray && type != kAnyEnum && FindType(type) == nullptr) continue;
     Aggregate& min = table->Add<ExtremeState, false>("min", {type}, type);
     min.sort_operator = "<";

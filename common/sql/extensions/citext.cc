@@ -48,13 +48,14 @@ void RegisterCitextFunctions(RegistryBuilder* b) {
     b->AddRelabel(other, kCitext, CastContext::kAssignment);
   }
   const std::pair<std::string_view, std::string_view> operators[] = {
-      {"~~", "citext.citext_like"},       {"~~*", "citext.citext_iclike"},
-      {"!~~", "citext.citext_nlike"},     {"!~~*", "citext.citext_icnlike"},
-      {"~", "citext.citext_regexeq"},     {"~*", "citext.citext_icregexeq"},
-      {"!~", "citext.citext_regexne"},    {"!~*", "citext.citext_icregexne"}};
+      {"~~", "citext.citext_like"},    {"~~*", "citext.citext_iclike"},
+      {"!~~", "citext.citext_nlike"},  {"!~~*", "citext.citext_icnlike"},
+      {"~", "citext.citext_regexeq"},  {"~*", "citext.citext_icregexeq"},
+      {"!~", "citext.citext_regexne"}, {"!~*", "citext.citext_icregexne"}};
   for (const auto& [op, name] : operators) {
     for (const TypeOid pattern : {kCitext, kText}) {
-      b->Op(op, name, {kCitext, pattern}, kBool, MatchIgnoringCase).volatility = Volatility::kStable;
+      b->Op(op, name, {kCitext, pattern}, kBool, MatchIgnoringCase).volatility =
+          Volatility::kStable;
     }
   }
 }

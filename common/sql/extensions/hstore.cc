@@ -1,9 +1,8 @@
 // Defines the type and the functions of the extension hstore.
-#include "common/sql/extensions/extension_types.h"
-
 #include <algorithm>
 #include <set>
 
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/functions_internal.h"
 #include "common/sql/json/jsonb.h"
 #include "common/sql/text/ascii.h"
@@ -24,7 +23,8 @@ class HstoreBuilder {
     JsonbBuilder object(JsonKind::kObject);
     for (size_t i = pairs_.size(); i-- > 0;) {
       const auto& [key, value] = pairs_[i];
-      object.Set(key.string_value(), value.is_null() ? JsonbNull() : JsonbString(value.string_value()));
+      object.Set(key.string_value(),
+                 value.is_null() ? JsonbNull() : JsonbString(value.string_value()));
     }
     SQL_ASSIGN_OR_RETURN(const Bytes bytes, object.Finish());
     return Datum::String(bytes);
@@ -209,10 +209,13 @@ SqlStatus HstoreFromArrays(CallInfo& call, const Datum* a, size_t n, Datum* out)
   const Row& first = a[0].array_value().elements;
   const Row* second = n > 1 && !a[1].is_null() ? &a[1].array_value().elements : nullptr;
   if (n == 1 && first.size() % 2 != 0) return {"2202E", "array must have even number of elements"};
-  if (second != nullptr && second->size() != first.size()) return {"2202E", "arrays must have same bounds"};
+  if (second != nullptr && second->size() != first.size())
+    return {"2202E", "arrays must have same bounds"};
   HstoreBuilder pairs;
   for (size_t i = 0; i < first.size(); i += n == 1 ? 2 : 1) {
-    SQL_RETURN_IF_ERROR(pairs.Add(first[i], n == 1 ? first[i + 1] : second != nullptr ? (*second)[i] : Datum()));
+    SQL_RETURN_IF_ERROR(pairs.Add(first[i], n == 1              ? first[i + 1]
+                                            : second != nullptr ? (*second)[i]
+                                                                : Datum()));
   }
   return pairs.Finish(out);
 }
@@ -222,7 +225,8 @@ SqlStatus HstoreFromRecord(CallInfo& call, const Datum* a, size_t n, Datum* out)
   HstoreBuilder pairs;
   for (size_t i = 0; i < type->fields.size(); ++i) {
     Datum value = a[0].record_value().fields[i];
-    if (!value.is_null()) value = Datum::String(ToText(type->fields[i].type, value, IoOf(call.context)));
+    if (!value.is_null())
+      value = Datum::String(ToText(type->fields[i].type, value, IoOf(call.context)));
     SQL_RETURN_IF_ERROR(pairs.Add(Datum::String(type->fields[i].name), value));
   }
   return pairs.Finish(out);
@@ -243,33 +247,38 @@ void AddHstoreOperators(RegistryBuilder* b) {
   b->Op("-", "hstore.delete", {kHstore, kText}, kHstore, SelectHstoreKeys<false>);
   b->Op("-", "hstore.delete", {kHstore, kTextArray}, kHstore, SelectHstoreKeys<false>);
   b->Op("%%", "hstore.hstore_to_array", {kHstore}, kTextArray, HstoreToArray<true, true>);
-  b->Op("-", "hstore.delete", {kHstore, kHstore}, kHstore, SQL_BODY {
-    HstoreBuilder pairs;
-    const auto differs = [a](std::string_view key, Jsonb value) {
-      const std::optional<Jsonb> other = Pairs(a[1]).Find(key);
-      return !other || other->bytes() != value.bytes();
-    };
-    SQL_RETURN_IF_ERROR(AddPairs(a[0], differs, &pairs));
-    return pairs.Finish(out);
-  });
-  b->Op("||", "hstore.hs_concat", {kHstore, kHstore}, kHstore, SQL_BODY {
-    HstoreBuilder pairs;
-    SQL_RETURN_IF_ERROR(AddPairs(a[1], AnyPair, &pairs));
-    SQL_RETURN_IF_ERROR(AddPairs(a[0], AnyPair, &pairs));
-    return pairs.Finish(out);
-  });
-  b->Op("->", "hstore.fetchval", {kHstore, kText}, kText, SQL_BODY {
-    *out = HstoreValue(Pairs(a[0]).Find(a[1].string_value()));
-    return {};
-  });
-  b->Op("->", "hstore.slice_array", {kHstore, kTextArray}, kTextArray, SQL_BODY {
-    Row values;
-    for (const Datum& key : a[1].array_value().elements) {
-      values.push_back(key.is_null() ? Datum() : HstoreValue(Pairs(a[0]).Find(key.string_value())));
-    }
-    *out = Datum::Array(kText, std::move(values), a[1].array_value().dimensions());
-    return {};
-  });
+  b->Op(
+      "-", "hstore.delete", {kHstore, kHstore}, kHstore, SQL_BODY {
+        HstoreBuilder pairs;
+        const auto differs = [a](std::string_view key, Jsonb value) {
+          const std::optional<Jsonb> other = Pairs(a[1]).Find(key);
+          return !other || other->bytes() != value.bytes();
+        };
+        SQL_RETURN_IF_ERROR(AddPairs(a[0], differs, &pairs));
+        return pairs.Finish(out);
+      });
+  b->Op(
+      "||", "hstore.hs_concat", {kHstore, kHstore}, kHstore, SQL_BODY {
+        HstoreBuilder pairs;
+        SQL_RETURN_IF_ERROR(AddPairs(a[1], AnyPair, &pairs));
+        SQL_RETURN_IF_ERROR(AddPairs(a[0], AnyPair, &pairs));
+        return pairs.Finish(out);
+      });
+  b->Op(
+      "->", "hstore.fetchval", {kHstore, kText}, kText, SQL_BODY {
+        *out = HstoreValue(Pairs(a[0]).Find(a[1].string_value()));
+        return {};
+      });
+  b->Op(
+      "->", "hstore.slice_array", {kHstore, kTextArray}, kTextArray, SQL_BODY {
+        Row values;
+        for (const Datum& key : a[1].array_value().elements) {
+          values.push_back(key.is_null() ? Datum()
+                                         : HstoreValue(Pairs(a[0]).Find(key.string_value())));
+        }
+        *out = Datum::Array(kText, std::move(values), a[1].array_value().dimensions());
+        return {};
+      });
 }
 
 }  // namespace
@@ -298,16 +307,20 @@ void RegisterHstoreFunctions(RegistryBuilder* b) {
   b->AddCast(kTextArray, kHstore, CastContext::kExplicit, HstoreFromArrays).name = "hstore.hstore";
   b->AddCast(kHstore, kJson, CastContext::kExplicit, HstoreToJson).name = "hstore.hstore_to_json";
   b->AddCast(kHstore, kJsonb, CastContext::kExplicit, HstoreToJson).name = "hstore.hstore_to_jsonb";
-  b->Add("hstore.hstore", {kText, kText}, kHstore, SQL_BODY {
-    if (a[0].is_null()) return {};
-    HstoreBuilder pairs;
-    SQL_RETURN_IF_ERROR(pairs.Add(a[0], a[1]));
-    return pairs.Finish(out);
-  }).strict = false;
-  b->Add("hstore.defined", {kHstore, kText}, kBool, SQL_BODY {
-    *out = Datum::Bool(!HstoreValue(Pairs(a[0]).Find(a[1].string_value())).is_null());
-    return {};
-  });
+  b->Add(
+       "hstore.hstore", {kText, kText}, kHstore,
+       SQL_BODY {
+         if (a[0].is_null()) return {};
+         HstoreBuilder pairs;
+         SQL_RETURN_IF_ERROR(pairs.Add(a[0], a[1]));
+         return pairs.Finish(out);
+       })
+      .strict = false;
+  b->Add(
+      "hstore.defined", {kHstore, kText}, kBool, SQL_BODY {
+        *out = Datum::Bool(!HstoreValue(Pairs(a[0]).Find(a[1].string_value())).is_null());
+        return {};
+      });
 }
 
 }  // namespace borealis::sql

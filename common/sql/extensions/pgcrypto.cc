@@ -31,7 +31,8 @@ SqlResult<std::string> SecureRandomBytes(size_t count) {
 }
 
 // Returns the HMAC if there is a key, else the digest.
-SqlResult<std::string> HashWith(std::string_view algorithm, std::string_view data, const Datum* key) {
+SqlResult<std::string> HashWith(std::string_view algorithm, std::string_view data,
+                                const Datum* key) {
   const EVP_MD* md = EVP_get_digestbyname(ascii::Lower(algorithm).c_str());
   unsigned char hash[EVP_MAX_MD_SIZE];
   unsigned int size = 0;
@@ -43,12 +44,14 @@ SqlResult<std::string> HashWith(std::string_view algorithm, std::string_view dat
     EVP_Digest(bytes, data.size(), hash, &size, md, nullptr);
   }
   if (size > 0) return std::string(reinterpret_cast<const char*>(hash), size);
-  return SqlStatus("22023", "Cannot use \"" + std::string(algorithm) + "\": No such hash algorithm");
+  return SqlStatus("22023",
+                   "Cannot use \"" + std::string(algorithm) + "\": No such hash algorithm");
 }
 
 SqlStatus DigestOrHmac(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  SQL_ASSIGN_OR_RETURN(const std::string hash,
-                       HashWith(a[n - 1].string_value(), a[0].string_value(), n > 2 ? &a[1] : nullptr));
+  SQL_ASSIGN_OR_RETURN(
+      const std::string hash,
+      HashWith(a[n - 1].string_value(), a[0].string_value(), n > 2 ? &a[1] : nullptr));
   *out = Datum::String(hash);
   return {};
 }
@@ -72,7 +75,10 @@ SqlStatus HashPassword(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 
 SqlStatus GenerateSalt(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   const std::string method = ascii::Lower(a[0].string_value());
-  const char* prefix = method == "bf" ? "$2a$" : method == "md5" ? "$1$" : method == "xdes" ? "_" : "";
+  const char* prefix = method == "bf"     ? "$2a$"
+                       : method == "md5"  ? "$1$"
+                       : method == "xdes" ? "_"
+                                          : "";
   if (*prefix == '\0' && method != "des") return {"22023", "gen_salt: Unknown salt algorithm"};
   int64_t rounds = n > 1 ? a[1].int_value() : 0;
   if (method == "md5" || method == "des") rounds = 0;
@@ -143,12 +149,15 @@ void RegisterPgcryptoFunctions(RegistryBuilder* b) {
   b->Volatile("pgcrypto.gen_salt", {kText}, kText, GenerateSalt);
   b->Volatile("pgcrypto.gen_salt", {kText, kInt4}, kText, GenerateSalt);
   b->Volatile("pgcrypto.gen_random_uuid", {}, kUuid, RandomUuid);
-  b->Volatile("pgcrypto.gen_random_bytes", {kInt4}, kBytea, SQL_BODY {
-    if (a[0].int_value() < 1 || a[0].int_value() > 1024) return CryptoError("Length not in range");
-    SQL_ASSIGN_OR_RETURN(const std::string bytes, SecureRandomBytes(static_cast<size_t>(a[0].int_value())));
-    *out = Datum::String(bytes);
-    return {};
-  });
+  b->Volatile(
+      "pgcrypto.gen_random_bytes", {kInt4}, kBytea, SQL_BODY {
+        if (a[0].int_value() < 1 || a[0].int_value() > 1024)
+          return CryptoError("Length not in range");
+        SQL_ASSIGN_OR_RETURN(const std::string bytes,
+                             SecureRandomBytes(static_cast<size_t>(a[0].int_value())));
+        *out = Datum::String(bytes);
+        return {};
+      });
 }
 
 void RegisterUuidOsspFunctions(RegistryBuilder* b) {
@@ -162,10 +171,11 @@ void RegisterUuidOsspFunctions(RegistryBuilder* b) {
   b->Add("uuid-ossp.uuid_ns_url", {}, kUuid, UuidNameSpace<'1'>);
   b->Add("uuid-ossp.uuid_ns_oid", {}, kUuid, UuidNameSpace<'2'>);
   b->Add("uuid-ossp.uuid_ns_x500", {}, kUuid, UuidNameSpace<'4'>);
-  b->Add("uuid-ossp.uuid_nil", {}, kUuid, SQL_BODY {
-    *out = Datum::String(std::string(16, '\0'));
-    return {};
-  });
+  b->Add(
+      "uuid-ossp.uuid_nil", {}, kUuid, SQL_BODY {
+        *out = Datum::String(std::string(16, '\0'));
+        return {};
+      });
 }
 
 }  // namespace borealis::sql

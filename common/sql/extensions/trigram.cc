@@ -166,7 +166,8 @@ void RegisterTrigramFunctions(RegistryBuilder* b) {
   b->Add(
       "pg_trgm.show_trgm", {kText}, kTextArray, SQL_BODY {
         Row texts;
-        for (const std::string& t : TrigramSet(a[0].string_value())) texts.push_back(Datum::String(t));
+        for (const std::string& t : TrigramSet(a[0].string_value()))
+          texts.push_back(Datum::String(t));
         *out = Datum::Array(kText, std::move(texts));
         return {};
       });

@@ -32,14 +32,16 @@ UnaccentMap ParseUnaccentRules() {
 SqlStatus Unaccent(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   static const auto* const map = new UnaccentMap(ParseUnaccentRules());
   if (n > 1 && a[0].string_value() != "unaccent" && !a[0].string_value().ends_with(".unaccent")) {
-    return {"42704", "text search dictionary \"" + std::string(a[0].string_value()) + "\" does not exist"};
+    return {"42704",
+            "text search dictionary \"" + std::string(a[0].string_value()) + "\" does not exist"};
   }
   const std::string_view text = a[n - 1].string_value();
   std::string result;
   for (size_t at = 0; at < text.size();) {
     const size_t start = at;
     const auto rule = map->find(utf8::Next(text, &at));
-    SQL_RETURN_IF_ERROR(AppendText(rule != map->end() ? rule->second : text.substr(start, at - start), &result));
+    SQL_RETURN_IF_ERROR(
+        AppendText(rule != map->end() ? rule->second : text.substr(start, at - start), &result));
   }
   *out = Datum::String(result);
   return {};

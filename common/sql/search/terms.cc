@@ -89,7 +89,8 @@ uint64_t GridPosition(const RangeBound& bound) {
     position = bound.value.int_value();
   } else {
     const double scaled = bound.value.numeric_value().ToDouble() * 1024;
-    position = std::isnan(scaled) ? INT64_MAX : static_cast<int64_t>(std::clamp(scaled, -9e18, 9e18));
+    position =
+        std::isnan(scaled) ? INT64_MAX : static_cast<int64_t>(std::clamp(scaled, -9e18, 9e18));
   }
   return static_cast<uint64_t>(position) ^ (uint64_t{1} << 63);
 }
@@ -107,7 +108,8 @@ void AddCellTerms(const Range& range, Terms* terms) {
     const uint64_t more = (to >> shift) - (from >> shift);
     if (more > 1 && level + 1 < kGridLevels) continue;
     // The top level has only 16 cells.
-    for (uint64_t i = 0; i <= more; ++i) terms->push_back(CellTerm(level, ((from >> shift) + i) << shift));
+    for (uint64_t i = 0; i <= more; ++i)
+      terms->push_back(CellTerm(level, ((from >> shift) + i) << shift));
     return;
   }
 }
@@ -231,8 +233,8 @@ bool IsSearchable(const TermSource& source, std::string_view op, const Type& arg
   return false;
 }
 
-SqlResult<TermSearch> SearchFor(const TermSource& source, std::string_view op, const Datum& argument,
-                                SessionContext* session) {
+SqlResult<TermSearch> SearchFor(const TermSource& source, std::string_view op,
+                                const Datum& argument, SessionContext* session) {
   if (argument.is_null()) return TermSearch{SearchKind::kOr};
   const TermClass term_class = ClassOf(source);
   if (term_class == TermClass::kJson) return SearchJson(op, argument);

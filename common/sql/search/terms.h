@@ -41,7 +41,7 @@ TermSearch CombineSearches(TermSearch::Kind kind, std::vector<TermSearch> parts)
 // Returns whether `indexed op argument` can be searched for.
 bool IsSearchable(const TermSource& source, std::string_view op, const Type& argument);
 // Requires IsSearchable().
-SqlResult<TermSearch> SearchFor(const TermSource& source, std::string_view op, const Datum& argument,
-                                SessionContext* session);
+SqlResult<TermSearch> SearchFor(const TermSource& source, std::string_view op,
+                                const Datum& argument, SessionContext* session);
 
 }  // namespace borealis::sql
