@@ -15,7 +15,6 @@ constexpr env::Duration kReadProbe = std::chrono::milliseconds(50);
 constexpr env::Duration kReadPause = std::chrono::milliseconds(10);
 constexpr int kUnreadableMax = 2;
 constexpr Milliseconds kLastTry{500};
-constexpr env::Duration kChunkPauseMax = std::chrono::milliseconds(100);
 constexpr Milliseconds kSettleTimeout{5000};
 constexpr env::Duration kSettlePause = std::chrono::milliseconds(200);
 // Of commits whose outcome is not known: so many, of so many bytes each, are kept for the stream.
@@ -449,13 +448,7 @@ Result<wire::Verdict> StorageClient::Commit(const TxnId& txn, const wire::Reques
       large->second = true;
     }
   }
-  const env::MonotonicTime begun = loop_.clock().Monotonic();
   Result<wire::Verdict> verdict = SendAndWait(txn, request, timeout);
-  if (part.part == wire::Part::kChunk && verdict.ok()) {
-    // Half of the time is for others alone. The busier the members, the longer the pause.
-    const env::Duration took = loop_.clock().Monotonic() - begun;
-    RETURN_IF_ERROR(env::FiberSleep(std::min<env::Duration>(took, kChunkPauseMax)));
-  }
   if (part.part != wire::Part::kFinal) return verdict;
   kept_.emplace_back(txn.sequence, next_sequence_ + options_.verdicts_kept);
   // It did not happen, and the chunks are still there.
