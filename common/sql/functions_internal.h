@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <vector>
 
+#include "common/sql/result_size.h"
 #include "common/sql/functions.h"
 #include "common/sql/io.h"
 #include "common/sql/numeric.h"
@@ -27,14 +28,12 @@ enum FastOp : uint8_t {
   kFastInt8Sub
 };
 
-// What one call may make: keeps repeat() and its like from taking all memory.
-constexpr size_t kResultBytesMax = 256u << 20;
 inline SqlStatus TooLong() {
   return SqlStatus("54000", "requested length too large");
 }
 // 54000 instead of a longer text than a call may make.
 inline SqlStatus AppendText(std::string_view more, std::string* text) {
-  if (text->size() + more.size() > kResultBytesMax) return TooLong();
+  if (text->size() + more.size() > ResultBytesMax()) return TooLong();
   text->append(more);
   return {};
 }

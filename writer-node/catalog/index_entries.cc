@@ -1,12 +1,11 @@
 #include "writer-node/catalog/index_entries.h"
 
-#include <unordered_set>
-
 #include "common/sql/io.h"
 #include "common/sql/keywords.h"
 #include "common/sql/session_context.h"
 #include "writer-node/catalog/exclusion.h"
 #include "writer-node/catalog/inverted_index.h"
+#include "writer-node/spill/spill_map.h"
 
 namespace borealis::catalog {
 namespace {
@@ -132,19 +131,23 @@ sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const Ind
   spec.start = codec.primary().prefix();
   spec.end = wire::PrefixEnd(spec.start);
   SQL_RETURN_IF_BASE_ERROR(txn->AddReadRange(spec.start, spec.end));
-  std::unordered_set<Bytes> seen;
+  constexpr size_t kSeenBytes = 4u << 20;
+  spill::SpillMap seen({txn->workspace()}, kSeenBytes);
   sql::Row row(table.columns.size());
   for (bool more = true; more;) {
-    if (eval->session != nullptr) SQL_RETURN_IF_ERROR(eval->session->CheckCancel());
     SQL_ASSIGN_OR_RETURN_BASE(const txn::ScanPage page, txn->Scan(spec));
     for (const txn::KeyValue& stored : page.rows) {
+      if (eval->session != nullptr) SQL_RETURN_IF_ERROR(eval->session->CheckCancel());
       SQL_RETURN_IF_BASE_ERROR(decoder.Decode(stored.value, row.data()));
       SQL_ASSIGN_OR_RETURN(const auto values,
                            IndexValues(index_codec, expressions, eval, row.data()));
       if (!values) continue;
-      if (index.unique && index_codec.CanCollide(*values) &&
-          !seen.insert(index_codec.KeyOfValues(*values)).second) {
-        return DuplicatedKey(table, index, *values, *eval);
+      if (index.unique && index_codec.CanCollide(*values)) {
+        const Bytes key = index_codec.KeyOfValues(*values);
+        SQL_ASSIGN_OR_RETURN_BASE(const auto known, seen.Find(key));
+        if (known) return DuplicatedKey(table, index, *values, *eval);
+        seen.Put(key, {});
+        SQL_RETURN_IF_BASE_ERROR(seen.Spill());
       }
       if (exclusion) SQL_RETURN_IF_ERROR(CheckNoRival(txn, eval, index, &*exclusion, *values));
       SQL_ASSIGN_OR_RETURN(const auto entries, EntriesOfValues(codec, index, *values, row.data()));

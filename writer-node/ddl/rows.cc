@@ -152,9 +152,9 @@ SqlStatus ForEachRow(Context& c, const TableDescriptor& table, const RowVisitor&
   const sql::RowDecoder decoder(columns);
   sql::Row row(table.columns.size());
   for (bool more = true; more;) {
-    if (c.host().functions() != nullptr) SQL_RETURN_IF_ERROR(c.host().functions()->CheckCancel());
     SQL_ASSIGN_OR_RETURN(const txn::ScanPage page, c.Translate(c.txn()->Scan(spec)));
     for (const txn::KeyValue& stored : page.rows) {
+      if (c.host().functions() != nullptr) SQL_RETURN_IF_ERROR(c.host().functions()->CheckCancel());
       SQL_RETURN_IF_BASE_ERROR(decoder.Decode(stored.value, row.data()));
       SQL_RETURN_IF_ERROR(visit(row));
     }

@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "writer-node/executor/batched_input.h"
+#include "writer-node/executor/give_way.h"
 #include "writer-node/executor/operators.h"
-#include "writer-node/executor/sort.h"
+#include "writer-node/executor/sorted_arguments.h"
 
 namespace borealis::executor {
 namespace {
@@ -19,6 +20,9 @@ struct PreparedCall {
   PreparedCall(ExecState* state, const planner::AggregateCall& planned)
       : call(planned), factory(state, planned), types(TypesOf(planned.order_by)) {
     for (const sql::ExprPtr& arg : call.args) types.push_back(arg->type);
+    if (call.distinct || !call.order_keys.empty()) {
+      sorted = std::make_unique<SortedArguments>(state, call, types);
+    }
   }
 
   const planner::AggregateCall& call;
@@ -27,55 +31,67 @@ struct PreparedCall {
   // Of the current input row: whether it passes FILTER, and its sort keys and arguments.
   bool passes = false;
   Row values;
+  // Of an ordered call all values, and of a distinct one those that its hash tables had no room for.
+  std::unique_ptr<SortedArguments> sorted;
 };
 
-// One aggregate call over one group.
+// One aggregate call over one group. `group` numbers the groups in the order in which they finish.
 class CallState {
  public:
   explicit CallState(const PreparedCall& prepared) : state_(prepared.factory.Make()) {
-    // The sort keys follow from the arguments, so they change nothing about what is distinct.
-    if (prepared.call.distinct) seen_ = std::make_unique<RowSet>(MakeRowSet(prepared.types));
+    if (prepared.call.distinct && prepared.call.order_keys.empty()) {
+      seen_ = std::make_unique<RowSet>(MakeRowSet(prepared.types));
+    }
   }
 
-  SqlStatus Add(const PreparedCall& prepared, MemoryAccount* memory) {
+  SqlStatus Add(ExecState* exec, const PreparedCall& prepared, int64_t group,
+                MemoryAccount* memory) {
     const Row& values = prepared.values;
+    if (!prepared.call.order_keys.empty()) return prepared.sorted->Add(group, values);
     if (seen_ != nullptr) {
-      if (!seen_->insert(values).second) return {};
-      SQL_RETURN_IF_ERROR(memory->Charge(MemoryOf(values)));
+      if (seen_->contains(values)) return {};
+      // Once a value was put off, all new ones are: else the same could be counted in both ways.
+      full_ = full_ || exec->ShouldSpill(memory->bytes(), kDistinctFactor * exec->work_memory());
+      if (full_) return prepared.sorted->Add(group, values);
+      seen_->insert(values);
+      SQL_RETURN_IF_ERROR(memory->Charge(MemoryOf(values) + kHashEntryBytes));
     }
-    if (!prepared.call.order_keys.empty()) {
-      unsorted_.push_back(values);
-      return memory->Charge(MemoryOf(values));
-    }
-    SQL_RETURN_IF_ERROR(state_->Add(values.data()));
-    if (!prepared.call.aggregate->keeps_values) return {};
-    const size_t before = state_bytes_;
-    state_bytes_ = std::max(before, state_->memory_bytes());
-    return memory->Charge(state_bytes_ - before);
+    return Accumulate(prepared, values, memory);
   }
 
-  SqlResult<Datum> Finish(ExecState* exec, const PreparedCall& prepared, const Row& keys) {
+  SqlResult<Datum> Finish(ExecState* exec, const PreparedCall& prepared, int64_t group,
+                          const Row& keys) {
     const planner::AggregateCall& call = prepared.call;
     if (call.aggregate->form != sql::AggregateForm::kPlain) {
       Row direct;
       SQL_RETURN_IF_ERROR(exec->EvalAll(call.direct_args, keys.data(), &direct));
       SQL_RETURN_IF_ERROR(state_->SetDirectArgs(direct.data()));
     }
-    if (unsorted_.size() > 1) {
-      SQL_RETURN_IF_ERROR(SortRows(exec, RowLess(call.order_keys, prepared.types), &unsorted_));
+    MemoryAccount memory(exec);
+    while (prepared.sorted != nullptr) {
+      SQL_ASSIGN_OR_RETURN(const Row* values, prepared.sorted->Next(group));
+      if (values == nullptr) break;
+      SQL_RETURN_IF_ERROR(Accumulate(prepared, *values, &memory));
     }
-    for (const Row& values : unsorted_) {
-      SQL_RETURN_IF_ERROR(exec->CheckCancel());
-      SQL_RETURN_IF_ERROR(state_->Add(values.data() + call.order_by.size()));
-    }
+    memory.ReleaseAll();
     return state_->Finish();
   }
 
  private:
+  static constexpr size_t kDistinctFactor = 2;  // of work_mem
+
+  SqlStatus Accumulate(const PreparedCall& prepared, const Row& values, MemoryAccount* memory) {
+    SQL_RETURN_IF_ERROR(state_->Add(values.data() + prepared.call.order_by.size()));
+    if (!prepared.call.aggregate->keeps_values) return {};
+    const size_t before = state_bytes_;
+    state_bytes_ = std::max(before, state_->memory_bytes());
+    return memory->Charge(state_bytes_ - before);
+  }
+
   std::unique_ptr<sql::AggregateState> state_;
   size_t state_bytes_ = 0;
   std::unique_ptr<RowSet> seen_;
-  std::vector<Row> unsorted_;
+  bool full_ = false;  // seen_ takes no more
 };
 
 class AggregateOp final : public Operator {
@@ -114,7 +130,7 @@ class AggregateOp final : public Operator {
     Group& group = sets_[set_].groups.front();
     *row = group.keys;
     for (size_t i = 0; i < calls_.size(); ++i) {
-      SQL_ASSIGN_OR_RETURN(Datum value, group.calls[i].Finish(state_, calls_[i], group.keys));
+      SQL_ASSIGN_OR_RETURN(Datum value, group.calls[i].Finish(state_, calls_[i], group.number, group.keys));
       row->push_back(std::move(value));
     }
     for (const std::vector<int>& keys : node_.groupings) {
@@ -128,6 +144,7 @@ class AggregateOp final : public Operator {
 
  private:
   struct Group {
+    int64_t number = 0;  // the set in the upper half, the position within it in the lower
     Row keys;  // all of the node's
     std::vector<CallState> calls;
   };
@@ -154,8 +171,11 @@ class AggregateOp final : public Operator {
   SqlStatus LoadBatch() {
     memory_.ReleaseAll();
     keys_.assign(node_.keys.size(), Datum());
+    for (PreparedCall& call : calls_) {
+      if (call.sorted != nullptr) call.sorted->Reset();
+    }
     for (size_t set = 0; set < sets_.size(); ++set) {
-      sets_[set].positions.clear();
+      ClearInSlices(&sets_[set].positions);
       sets_[set].groups.clear();
       if (node_.sets[set].empty() && input_.is_first()) SQL_RETURN_IF_ERROR(AddGroup(set));
     }
@@ -216,7 +236,8 @@ class AggregateOp final : public Operator {
     }
     Group& group = known.groups[position];
     for (size_t i = 0; i < calls_.size(); ++i) {
-      if (calls_[i].passes) SQL_RETURN_IF_ERROR(group.calls[i].Add(calls_[i], &memory_));
+      if (!calls_[i].passes) continue;
+      SQL_RETURN_IF_ERROR(group.calls[i].Add(state_, calls_[i], group.number, &memory_));
     }
     return {};
   }
@@ -224,13 +245,14 @@ class AggregateOp final : public Operator {
   SqlStatus AddGroup(size_t set) {
     const std::vector<int>& positions = node_.sets[set];
     Group& group = sets_[set].groups.emplace_back();
+    group.number = static_cast<int64_t>((set << 32) + sets_[set].groups.size());
     group.keys.resize(keys_.size());
     for (const auto* list : {&positions, &node_.dependent_keys}) {
       for (int key : *list) group.keys[static_cast<size_t>(key)] = keys_[static_cast<size_t>(key)];
     }
     group.calls.reserve(calls_.size());
     for (const PreparedCall& call : calls_) group.calls.emplace_back(call);
-    return memory_.Charge(MemoryOf(group.keys) + kCallStateBytes * (calls_.size() + 1));
+    return memory_.Charge(2 * MemoryOf(group.keys) + kCallStateBytes * (calls_.size() + 1));
   }
 
   ExecState* const state_;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "writer-node/executor/give_way.h"
+
 namespace borealis::executor {
 namespace {
 
@@ -33,8 +35,9 @@ SqlResult<bool> BatchedInput::Next(Row* row) {
 }
 
 bool BatchedInput::IsFull(size_t bytes) const {
-  return bytes > state_->work_memory() * kHashMemoryFactor && level_ < kSplitsMax &&
-         !state_->context.temp_directory.empty();
+  // Once a key was deferred the table stays full, even if memory is plentiful again.
+  return split_ || (level_ < kSplitsMax &&
+                    state_->ShouldSpill(bytes, state_->work_memory() * kHashMemoryFactor));
 }
 
 void BatchedInput::Split() {
@@ -63,7 +66,7 @@ bool BatchedInput::NextBatch() {
 }
 
 SqlStatus DuplicateFilter::Open(Operator* source) {
-  seen_.clear();
+  ClearInSlices(&seen_);
   memory_.ReleaseAll();
   return input_.Open(source);
 }
@@ -72,7 +75,7 @@ SqlResult<bool> DuplicateFilter::Next(Row* row) {
   for (;;) {
     SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(row));
     if (!more) {
-      seen_.clear();
+      ClearInSlices(&seen_);
       memory_.ReleaseAll();
       if (input_.NextBatch()) continue;
       return false;

@@ -19,8 +19,15 @@ struct ConstraintModes {
   std::map<catalog::Oid, bool> deferred;  // set by name since the last ALL
 };
 
+// All values of one check, so that many small statements cost little memory and one look-up.
+struct PendingValues {
+  PendingCheck check;
+  ValueList values;
+  std::vector<std::pair<size_t, size_t>> ranges;  // of `values`: those that were not rolled back
+};
+
 // Shared, so that the list can be saved for undo without copying the values.
-using PendingList = std::vector<std::shared_ptr<const PendingCheck>>;
+using PendingList = std::vector<std::shared_ptr<PendingValues>>;
 
 struct DeferredState {
   ConstraintModes modes;
@@ -44,18 +51,18 @@ const catalog::ConstraintDescriptor* ConstraintByOid(const catalog::TablePtr& ta
   return found == table->constraints.end() ? nullptr : &*found;
 }
 
-SqlStatus RunCheck(ExecState* state, const PendingCheck& check) {
+SqlStatus RunCheck(ExecState* state, const PendingCheck& check, const std::vector<Row>& values) {
   const catalog::CatalogSnapshot& catalog = *state->context.snapshot;
   const catalog::TablePtr table = catalog.FindTable(check.owner);
   const catalog::ConstraintDescriptor& constraint = *ConstraintByOid(table, check.constraint);
   if (check.kind == PendingCheck::Kind::kUnique) {
-    return CheckDeferrableUnique(state, table, *table->FindIndex(constraint.index), check.values);
+    return CheckDeferrableUnique(state, table, *table->FindIndex(constraint.index), values);
   }
   const catalog::TablePtr parent = catalog.FindTable(constraint.ref_table);
   if (parent == nullptr) return sql::InternalError("a foreign key's table is missing");
   const ForeignKey key(state, table, parent, constraint);
-  return check.kind == PendingCheck::Kind::kReferences ? key.CheckReferences(check.values, true)
-                                                       : key.CheckUnreferenced(check.values, false);
+  return check.kind == PendingCheck::Kind::kReferences ? key.CheckReferences(values, true)
+                                                       : key.CheckUnreferenced(values, false);
 }
 
 SqlResult<catalog::SnapshotPtr> CatalogOfStatement(const ExecContext& context) {
@@ -115,39 +122,51 @@ bool IsDeferred(txn::Txn& txn, const catalog::ConstraintDescriptor& constraint) 
   return state->modes.all_deferred.value_or(constraint.initially_deferred);
 }
 
-void Defer(txn::Txn* txn, PendingCheck check) {
-  DeferredState* state = DeferredStateOf(txn);
-  state->pending.push_back(std::make_shared<const PendingCheck>(std::move(check)));
-  txn->OnUndo([state] { state->pending.pop_back(); });
+SqlStatus Defer(ExecState* state, const PendingCheck& check, const ValueList& values) {
+  txn::Txn& txn = state->txn();
+  PendingList& list = DeferredStateOf(&txn)->pending;
+  auto found = std::ranges::find_if(list, [&](const auto& other) { return other->check == check; });
+  if (found == list.end()) {
+    found = list.insert(list.end(), std::make_shared<PendingValues>());
+    (*found)->check = check;
+    txn.OnUndo([&list] { list.pop_back(); });
+  }
+  // It outlives the action below: the list holds it, or a later action that restores the list.
+  PendingValues* const pending = found->get();
+  const size_t begin = pending->values.size();
+  SQL_RETURN_IF_ERROR(values.ForEachBatch([&](std::vector<Row>& batch) -> SqlStatus {
+    for (Row& row : batch) SQL_RETURN_IF_ERROR(pending->values.Add(*state, std::move(row)));
+    return {};
+  }));
+  auto& ranges = pending->ranges;
+  if (ranges.empty() || ranges.back().second != begin) ranges.emplace_back(begin, begin);
+  ranges.back().second = pending->values.size();
+  txn.OnUndo([&ranges, begin] {
+    ranges.back().second = begin;
+    if (ranges.back().first == begin) ranges.pop_back();
+  });
+  return {};
 }
 
 SqlStatus RunPendingChecks(ExecState* state, bool all) {
   txn::Txn& txn = state->txn();
   if (!HasDeferredChecks(&txn)) return {};
   DeferredState* deferred = FindDeferredState(&txn);
-  // Those of one constraint and kind run together, so that many small statements cost one look-up.
-  std::vector<PendingCheck> due;
-  std::map<std::pair<catalog::Oid, PendingCheck::Kind>, size_t> position;
   PendingList kept;
-  for (const auto& check : deferred->pending) {
-    SQL_RETURN_IF_ERROR(state->CheckCancel());
-    const catalog::TablePtr table = state->context.snapshot->FindTable(check->owner);
-    const auto* constraint = ConstraintByOid(table, check->constraint);
+  for (const auto& pending : deferred->pending) {
+    const PendingCheck& check = pending->check;
+    const catalog::TablePtr table = state->context.snapshot->FindTable(check.owner);
+    const auto* constraint = ConstraintByOid(table, check.constraint);
     if (constraint == nullptr) continue;  // it was dropped
     if (!all && IsDeferred(txn, *constraint)) {
-      kept.push_back(check);
+      kept.push_back(pending);
       continue;
     }
-    const auto [at, first] =
-        position.emplace(std::pair(check->constraint, check->kind), due.size());
-    if (first) {
-      due.push_back(*check);
-    } else {
-      std::vector<Row>& values = due[at->second].values;
-      values.insert(values.end(), check->values.begin(), check->values.end());
+    const auto run = [&](const std::vector<Row>& batch) { return RunCheck(state, check, batch); };
+    for (const auto& [begin, end] : pending->ranges) {
+      SQL_RETURN_IF_ERROR(pending->values.ForEachBatch(begin, end, run));
     }
   }
-  for (const PendingCheck& check : due) SQL_RETURN_IF_ERROR(RunCheck(state, check));
   txn.OnUndo([deferred, before = std::exchange(deferred->pending, std::move(kept))] {
     deferred->pending = before;
   });
@@ -189,7 +208,7 @@ SqlStatus CheckNoPendingChecks(txn::Txn* txn, const catalog::TableDescriptor& ta
   const DeferredState* state = FindDeferredState(txn);
   if (state == nullptr ||
       std::none_of(state->pending.begin(), state->pending.end(),
-                   [&table](const auto& check) { return check->changed == table.id; })) {
+                   [&table](const auto& pending) { return pending->check.changed == table.id; })) {
     return {};
   }
   return {"55006", "cannot " + std::string(command) + " \"" + table.name +

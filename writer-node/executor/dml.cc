@@ -9,26 +9,25 @@ DmlOp::DmlOp(ExecState* state, const planner::DmlNode& node)
       node_(node),
       writer_(state, *node.rules, node.table->id),
       child_(Build(state, *node.child)),
-      counts_(MainDmlNode(state->plan) == &node) {}
+      counts_(MainDmlNode(state->plan) == &node),
+      returned_(state) {}
 
 SqlStatus DmlOp::Open() {
-  returned_.clear();
-  position_ = 0;
+  returned_.Clear();
   SQL_RETURN_IF_ERROR(child_->Open());
-  std::vector<Row> inputs;
-  Row row;
-  for (;;) {
+  Spool inputs(state_);
+  for (Row row;;) {
     SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(&row));
-    if (!more) return Run(std::move(inputs));
-    SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(row)));
-    inputs.push_back(row);
+    if (!more) break;
+    SQL_RETURN_IF_ERROR(inputs.Append(row));
   }
+  SQL_RETURN_IF_ERROR(Run(inputs));
+  inputs.Clear();
+  return {};
 }
 
 SqlResult<bool> DmlOp::Next(Row* row) {
-  if (position_ == returned_.size()) return false;
-  row->swap(returned_[position_++]);
-  return true;
+  return returned_.Next(row);
 }
 
 Row DmlOp::OldRow(const Row& input) const {
@@ -38,8 +37,9 @@ Row DmlOp::OldRow(const Row& input) const {
   return row;
 }
 
-bool DmlOp::ChangedByOtherPart(const Bytes& key) const {
-  return StatementChanges::Of(state_).HeldBack(key) != nullptr;
+SqlResult<bool> DmlOp::ChangedByOtherPart(const Bytes& key) const {
+  SQL_ASSIGN_OR_RETURN(const HeldWrite held, StatementChanges::Of(state_).HeldBack(key));
+  return held.exists;
 }
 
 SqlStatus DmlOp::Assign(const planner::Assignments& set, const Row& input, Row* row) {
@@ -75,9 +75,7 @@ SqlStatus DmlOp::Return(const Row& row, const Row& input, uint32_t xmax) {
   for (size_t i = 0; i < output.size(); i++) {
     SQL_RETURN_IF_ERROR(sql::EvalInto(*node_.returning[i], state_->eval, all.data(), &output[i]));
   }
-  SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(output)));
-  returned_.push_back(std::move(output));
-  return {};
+  return returned_.Push(std::move(output));
 }
 
 // Whatever stands above it has one child.

@@ -19,13 +19,13 @@ class DmlOp : public Operator {
 
  protected:
   // Changes the table for the child's rows, and calls Return() for each change.
-  virtual SqlStatus Run(std::vector<Row> inputs) = 0;
+  virtual SqlStatus Run(const Spool& inputs) = 0;
 
   const catalog::TableDescriptor& table() const { return *node_.table; }
   // Returns the target's row within a row of the child.
   Row OldRow(const Row& input) const;
   // Returns whether another part of the statement has changed the row under this key.
-  bool ChangedByOtherPart(const Bytes& key) const;
+  SqlResult<bool> ChangedByOtherPart(const Bytes& key) const;
   // Computes the assigned columns of `row` from `input`.
   SqlStatus Assign(const planner::Assignments& set, const Row& input, Row* row);
   // Completes a new row as TableWriter does, and checks that the views it goes through show it.
@@ -40,8 +40,7 @@ class DmlOp : public Operator {
  private:
   OperatorPtr child_;
   const bool counts_;  // this is the statement itself, not an item of its WITH
-  std::vector<Row> returned_;
-  size_t position_ = 0;
+  RowQueue returned_;
 };
 
 // Returns the node of the statement itself; null if that is a query.

@@ -3,6 +3,7 @@
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/executor/dml.h"
 #include "writer-node/executor/point_keys.h"
+#include "writer-node/executor/spool.h"
 #include "writer-node/executor/state.h"
 
 namespace borealis::executor {
@@ -69,7 +70,7 @@ struct Execution::Impl {
     savepoint = state.txn().SetSavepoint();
     SqlStatus status = RunWithTurns();
     if (!status.ok()) {
-      rows.clear();
+      rows.Clear();
       state.rows_affected = 0;
       if (state.txn().active()) state.txn().RollbackTo(savepoint);
     }
@@ -135,7 +136,7 @@ struct Execution::Impl {
   }
 
   SqlStatus RunOnce() {
-    rows.clear();
+    rows.Clear();
     root = nullptr;
     state.ResetForTurn();
     SQL_RETURN_IF_ERROR(RecordTables());
@@ -154,8 +155,7 @@ struct Execution::Impl {
     for (;;) {
       SQL_ASSIGN_OR_RETURN(bool more, root->Next(&row));
       if (!more) return state.changes == nullptr ? SqlStatus() : state.changes->Finish();
-      SQL_RETURN_IF_ERROR(state.Charge(MemoryOf(row)));
-      rows.push_back(row);
+      SQL_RETURN_IF_ERROR(rows.Push(row));
     }
   }
 
@@ -165,8 +165,7 @@ struct Execution::Impl {
   ExecState state;
   OperatorPtr root;
   txn::Savepoint savepoint = 0;
-  std::vector<Row> rows;  // of what changes or locks
-  size_t position = 0;
+  RowQueue rows{&state};  // of what changes or locks
 };
 
 Execution::Execution(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -181,9 +180,7 @@ SqlResult<std::unique_ptr<Execution>> Execution::Start(planner::PlanRef plan,
 
 SqlResult<bool> Execution::Next(Row* row) {
   if (impl_->plan->read_only && !impl_->ask_ahead) return impl_->root->Next(row);
-  if (impl_->position == impl_->rows.size()) return false;
-  row->swap(impl_->rows[impl_->position++]);
-  return true;
+  return impl_->rows.Next(row);
 }
 
 uint64_t Execution::rows_affected() const {

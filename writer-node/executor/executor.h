@@ -31,6 +31,7 @@
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/virtual_tables.h"
 #include "writer-node/planner/plan.h"
+#include "writer-node/spill/temp_file.h"
 #include "writer-node/txn/txn.h"
 
 namespace borealis::planner {
@@ -62,7 +63,7 @@ struct ExecContext {
   size_t memory_max = 256u << 20;  // of hash tables, sorts and kept rows; then 53200
   int extra_float_digits = 1;
   size_t work_mem = 4u << 20;
-  std::string temp_directory = {};      // for spill files; empty: nothing spills
+  spill::Space space = {};  // for what exceeds work_mem
   planner::Profile* profile = nullptr;  // of EXPLAIN ANALYZE
   CodeHost* code = nullptr;             // runs triggers; may be null if the plan runs no code
 };

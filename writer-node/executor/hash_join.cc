@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "writer-node/executor/batched_input.h"
+#include "writer-node/executor/give_way.h"
 #include "writer-node/executor/operators.h"
 
 namespace borealis::executor {
@@ -65,8 +66,8 @@ class HashJoinOp final : public Operator {
 
   void ClearTable() {
     memory_.ReleaseAll();
-    table_.clear();
-    rows_.clear();
+    ClearInSlices(&table_);
+    ClearInSlices(&rows_);
   }
 
   SqlStatus LoadRight() {
@@ -85,7 +86,7 @@ class HashJoinOp final : public Operator {
         continue;
       }
       rows_.push_back({row, false});
-      SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(row) + MemoryOf(key_) + kHashEntryBytes));
+      SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(row) + MemoryOf(key_) + 2 * kHashEntryBytes));
       if (may_split && table_.size() > 1 && right_.IsFull(memory_.bytes())) return SplitBoth();
     }
   }

@@ -1,20 +1,17 @@
 // The operator for INSERT, with ON CONFLICT.
 #include <algorithm>
 #include <unordered_map>
-#include <unordered_set>
 
 #include "writer-node/executor/dml.h"
 #include "writer-node/executor/insert_rows.h"
+#include "writer-node/executor/spilling_sets.h"
 
 namespace borealis::executor {
 namespace {
 
-// Rows that are locked, looked up and written together.
-constexpr size_t kInsertBatchRows = 1024;
-
 class InsertOp final : public DmlOp, public RowInserter {
  public:
-  InsertOp(ExecState* state, const planner::Insert& node) : DmlOp(state, node), insert_(node) {}
+  InsertOp(ExecState* state, const planner::Insert& node) : DmlOp(state, node), insert_(node), written_keys_(*state) {}
 
   // The error is that of the first row that has one, as if they were inserted one by one.
   SqlStatus InsertBatch(std::span<const Row> inputs) override {
@@ -46,15 +43,12 @@ class InsertOp final : public DmlOp, public RowInserter {
   size_t failed_at() const override { return failed_at_; }
 
  private:
-  SqlStatus Run(std::vector<Row> inputs) override {
+  SqlStatus Run(const Spool& inputs) override {
     if (node_.reads_between_writes) StatementChanges::Of(state_).HoldBackWrites();
     const bool resolves = insert_.on_conflict != planner::ConflictAction::kError;
-    for (size_t from = 0; from < inputs.size(); from += kInsertBatchRows) {
-      const auto batch =
-          std::span(inputs).subspan(from, std::min(kInsertBatchRows, inputs.size() - from));
-      SQL_RETURN_IF_ERROR(resolves ? ResolveBatch(batch) : InsertBatch(batch));
-    }
-    return {};
+    return inputs.ForEachBatch(kWriteBatchRows, [&](const std::vector<Row>& batch) {
+      return resolves ? ResolveBatch(batch) : InsertBatch(batch);
+    });
   }
 
   // Returns an empty row if the filter rejects it.
@@ -98,8 +92,8 @@ class InsertOp final : public DmlOp, public RowInserter {
     auto values = all ? state_->txn().MultiGet(missing) : state_->txn().GetSome(missing);
     if (!values.ok()) return state_->TxnError(values.status());
     for (size_t i = 0; i < values->size(); ++i) {
-      const std::optional<Bytes>* own = StatementChanges::Of(state_).HeldBack(missing[i]);
-      fetched_[std::move(missing[i])] = own != nullptr ? *own : std::move((*values)[i]);
+      SQL_ASSIGN_OR_RETURN(HeldWrite own, StatementChanges::Of(state_).HeldBack(missing[i]));
+      fetched_[std::move(missing[i])] = std::move(own.exists ? own.value : (*values)[i]);
     }
     return {};
   }
@@ -148,7 +142,9 @@ class InsertOp final : public DmlOp, public RowInserter {
       SQL_ASSIGN_OR_RETURN_BASE(row_key,
                                 codec.RowKeyOf(codec.index(key.index->id), key.key, value));
     }
-    if (written_keys_.contains(row_key) || ChangedByOtherPart(row_key)) {
+    SQL_ASSIGN_OR_RETURN(const bool written, written_keys_.Contains(row_key));
+    SQL_ASSIGN_OR_RETURN(const bool changed, ChangedByOtherPart(row_key));
+    if (written || changed) {
       return SqlStatus("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time")
           .WithHint(
               "Ensure that no rows proposed for insertion within the same command have duplicate "
@@ -189,7 +185,9 @@ class InsertOp final : public DmlOp, public RowInserter {
       SQL_ASSIGN_OR_RETURN(const auto outdated, writer_.UniqueKeysOf(*row));
       for (const UniqueKey& key : outdated) fetched_.erase(key.key);
     }
-    written_keys_.insert(writer_.codec().PrimaryKey(change.after.data()));
+    if (insert_.on_conflict == planner::ConflictAction::kUpdate) {
+      SQL_RETURN_IF_ERROR(written_keys_.Insert(writer_.codec().PrimaryKey(change.after.data())).status());
+    }
     // In PostgreSQL an upserted row keeps the id of the transaction that locked it, which is not 0.
     const bool has_xmax = node_.returns_xmax && !change.before.empty();
     const uint32_t xmax =
@@ -202,7 +200,7 @@ class InsertOp final : public DmlOp, public RowInserter {
   // What is under the unique keys of the current batch, as the statement has left them so far.
   std::unordered_map<Bytes, std::optional<Bytes>> fetched_;
   // Of the rows that ON CONFLICT inserted or updated: DO UPDATE may not change one again.
-  std::unordered_set<Bytes> written_keys_;
+  KeySet written_keys_;
 };
 
 }  // namespace

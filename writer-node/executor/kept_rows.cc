@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "writer-node/executor/operators.h"
+#include "writer-node/executor/spilling_sets.h"
 #include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
@@ -75,7 +76,7 @@ class HashIndexOp final : public Operator {
       SQL_RETURN_IF_ERROR(state_->EvalAll(node_.keys, row.data(), &key_));
       if (HasNull(key_)) continue;
       const size_t bytes = MemoryOf(row) + MemoryOf(key_) + kHashEntryBytes;
-      if (memory_.bytes() + bytes > budget) break;
+      if (memory_.bytes() + bytes > budget || state_->ShouldSpill(memory_.bytes(), budget)) break;
       SQL_RETURN_IF_ERROR(memory_.Charge(bytes));
       table_[key_].push_back(row);
     }
@@ -185,13 +186,11 @@ class RecursiveUnionOp final : public Operator {
         right_(Build(state, *node.right)),
         working_(std::make_unique<Spool>(state)),
         found_(std::make_unique<Spool>(state)),
-        seen_(MakeRowSet(TypesOf(node.columns))),
-        memory_(state) {}
+        seen_(state, TypesOf(node.columns)) {}
 
   SqlStatus Open() override {
     found_->Clear();
-    seen_.clear();
-    memory_.ReleaseAll();
+    seen_.Clear();
     source_ = left_.get();
     return source_->Open();
   }
@@ -206,8 +205,8 @@ class RecursiveUnionOp final : public Operator {
         continue;
       }
       if (!node_.all) {
-        if (!seen_.insert(*row).second) continue;
-        SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(*row) + kHashEntryBytes));
+        SQL_ASSIGN_OR_RETURN(const bool is_new, seen_.Insert(*row));
+        if (!is_new) continue;
       }
       SQL_RETURN_IF_ERROR(found_->Append(*row));
       return true;
@@ -232,8 +231,7 @@ class RecursiveUnionOp final : public Operator {
   Operator* source_ = nullptr;
   std::unique_ptr<Spool> working_;  // the rows of the last iteration
   std::unique_ptr<Spool> found_;    // those of this one
-  RowSet seen_;
-  MemoryAccount memory_;
+  SpillingRowSet seen_;
   int64_t iterations_ = 0;  // over all openings
 };
 

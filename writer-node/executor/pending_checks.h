@@ -2,9 +2,7 @@
 // is the session's side.
 #pragma once
 
-#include <vector>
-
-#include "writer-node/executor/state.h"
+#include "writer-node/executor/value_list.h"
 
 namespace borealis::executor {
 
@@ -19,13 +17,13 @@ struct PendingCheck {
   TableId changed;  // the table whose rows were changed
   TableId owner;    // the table that has the constraint
   catalog::Oid constraint = 0;
-  std::vector<Row> values;
+  friend bool operator==(const PendingCheck&, const PendingCheck&) = default;
 };
 
 // Returns whether the constraint is deferred now, by its definition or by SET CONSTRAINTS.
 bool IsDeferred(txn::Txn& txn, const catalog::ConstraintDescriptor& constraint);
-// Adds a check. ROLLBACK TO an earlier savepoint removes it again.
-void Defer(txn::Txn* txn, PendingCheck check);
+// Adds a check of these values. ROLLBACK TO an earlier savepoint removes it again.
+SqlStatus Defer(ExecState* state, const PendingCheck& check, const ValueList& values);
 // Runs and removes the pending checks: all, or those whose constraints are no longer deferred.
 // Requires that the state's catalog is that of the transaction's snapshot.
 SqlStatus RunPendingChecks(ExecState* state, bool all);

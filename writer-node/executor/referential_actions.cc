@@ -22,61 +22,82 @@ class ReferentialAction {
         rule_(rule),
         key_(state, rule.child, rule.parent, *rule.constraint) {}
 
-  // `new_keys` is null if the parents were deleted.
-  SqlStatus Run(std::vector<Row> keys, const std::vector<Row>* new_keys) const {
+  // Of updated parents, each tuple is the old key followed by the new one.
+  SqlStatus Run(const ValueList& keys, bool updated) const {
     if (keys.empty()) return {};
     const catalog::ConstraintDescriptor& constraint = *rule_.constraint;
-    const ForeignKeyAction action =
-        new_keys == nullptr ? constraint.on_delete : constraint.on_update;
+    const ForeignKeyAction action = updated ? constraint.on_update : constraint.on_delete;
     switch (action) {
       case ForeignKeyAction::kRestrict:
-        return key_.CheckUnreferenced(keys, true);
+        return CheckUnreferenced(keys, true);
       case ForeignKeyAction::kCascade:
       case ForeignKeyAction::kSetNull:
-        return ChangeChildren(action, keys, new_keys);
+        return ChangeChildren(action, keys, updated);
       case ForeignKeyAction::kSetDefault:
         // The default may be the very key that is lost.
-        SQL_RETURN_IF_ERROR(ChangeChildren(action, keys, new_keys));
-        return key_.CheckUnreferenced(keys, false);
+        SQL_RETURN_IF_ERROR(ChangeChildren(action, keys, updated));
+        return CheckUnreferenced(keys, false);
       case ForeignKeyAction::kNoAction:
         break;
     }
-    if (!IsDeferred(state_->txn(), constraint)) return key_.CheckUnreferenced(keys, false);
-    Defer(&state_->txn(), {PendingCheck::Kind::kLostKeys, rule_.parent->id, rule_.child->id,
-                           constraint.oid, std::move(keys)});
-    return {};
+    if (!IsDeferred(state_->txn(), constraint)) return CheckUnreferenced(keys, false);
+    ValueList old_keys;
+    SQL_RETURN_IF_ERROR(keys.ForEachBatch([&](std::vector<Row>& batch) -> SqlStatus {
+      CutOffNewKeys(&batch);
+      for (Row& key : batch) SQL_RETURN_IF_ERROR(old_keys.Add(*state_, std::move(key)));
+      return {};
+    }));
+    return Defer(state_,
+                 {PendingCheck::Kind::kLostKeys, rule_.parent->id, rule_.child->id, constraint.oid},
+                 old_keys);
   }
 
  private:
-  SqlStatus ChangeChildren(ForeignKeyAction action, const std::vector<Row>& keys,
-                           const std::vector<Row>* new_keys) const {
-    const bool deletes = action == ForeignKeyAction::kCascade && new_keys == nullptr;
+  // Leaves the old keys in the batch, and returns the new ones.
+  std::vector<Row> CutOffNewKeys(std::vector<Row>* batch) const {
+    const size_t width = rule_.constraint->columns.size();
+    std::vector<Row> new_keys;
+    new_keys.reserve(batch->size());
+    for (Row& keys : *batch) {
+      new_keys.emplace_back(keys.begin() + static_cast<ptrdiff_t>(width), keys.end());
+      keys.resize(width);
+    }
+    return new_keys;
+  }
+
+  SqlStatus CheckUnreferenced(const ValueList& keys, bool restrict) const {
+    return keys.ForEachBatch([&](std::vector<Row>& batch) {
+      CutOffNewKeys(&batch);
+      return key_.CheckUnreferenced(batch, restrict);
+    });
+  }
+
+  // Finds all children before it changes one: a new key may be the old key of another parent.
+  SqlStatus ChangeChildren(ForeignKeyAction action, const ValueList& keys, bool updated) const {
+    const bool deletes = action == ForeignKeyAction::kCascade && !updated;
     const int depth = deletes ? 0 : events_.update_depth + 1;
     if (depth > kUpdateDepthMax) {
       return {"54001", "foreign key actions are nested too deeply at constraint \"" +
                            rule_.constraint->name + "\""};
     }
     TableWriter writer(state_, *events_.all_rules, rule_.child->id, depth);
-    std::vector<RowChange> changes;
-    size_t charged = 0;
+    ChangeList changes(state_);
+    std::vector<Row> new_keys;
     const auto collect = [&](size_t key, const Row& child) -> SqlResult<bool> {
-      RowChange& change = changes.emplace_back();
-      change.before = child;
+      RowChange change{child, {}};
       if (!deletes) {
         change.after = child;
-        const Row* new_key = new_keys == nullptr ? nullptr : &(*new_keys)[key];
-        SQL_RETURN_IF_ERROR(SetReference(action, new_key, &change.after));
+        SQL_RETURN_IF_ERROR(SetReference(action, updated ? &new_keys[key] : nullptr, &change.after));
         SQL_RETURN_IF_ERROR(writer.Complete(&change.after));
       }
-      const size_t bytes = MemoryOf(change.before) + MemoryOf(change.after);
-      charged += bytes;
-      SQL_RETURN_IF_ERROR(state_->Charge(bytes));
+      SQL_RETURN_IF_ERROR(changes.Append(std::move(change)));
       return true;
     };
-    SQL_RETURN_IF_ERROR(key_.ForEachChild(ForeignKey::Side::kParent, keys, true, collect));
-    SQL_RETURN_IF_ERROR(writer.Apply(changes));
-    state_->Release(charged);
-    return {};
+    SQL_RETURN_IF_ERROR(keys.ForEachBatch([&](std::vector<Row>& batch) {
+      new_keys = CutOffNewKeys(&batch);
+      return key_.ForEachChild(ForeignKey::Side::kParent, batch, true, collect);
+    }));
+    return writer.ApplyAll(changes);
   }
 
   SqlStatus SetReference(ForeignKeyAction action, const Row* new_key, Row* child) const {
@@ -107,11 +128,11 @@ class ReferentialAction {
 }  // namespace
 
 SqlStatus ApplyReferentialActions(ExecState* state, const ChangeEvents& events,
-                                  const binder::ForeignKeyRule& rule, LostKeys lost) {
+                                  const binder::ForeignKeyRule& rule, const LostKeys& lost) {
   if (lost.deleted.empty() && lost.updated.empty()) return {};
   const ReferentialAction action(state, events, rule);
-  SQL_RETURN_IF_ERROR(action.Run(std::move(lost.deleted), nullptr));
-  return action.Run(std::move(lost.updated), &lost.updated_to);
+  SQL_RETURN_IF_ERROR(action.Run(lost.deleted, /*updated=*/false));
+  return action.Run(lost.updated, /*updated=*/true);
 }
 
 }  // namespace borealis::executor

@@ -3,15 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/env/file.h"
+#include "common/env/give_way.h"
 #include "common/sql/row.h"
 
 namespace borealis::executor {
-namespace {
-
-constexpr int kSpillNameTries = 100;
-
-}  // namespace
 
 size_t MemoryOf(const sql::Row& row) {
   size_t bytes = sizeof(sql::Row);
@@ -19,14 +14,32 @@ size_t MemoryOf(const sql::Row& row) {
   return bytes;
 }
 
-RowStore::RowStore(size_t memory_bytes, std::string directory)
-    : memory_max_(memory_bytes), directory_(std::move(directory)) {}
+void SerializeRow(const sql::Row& row, Bytes* out) {
+  PutVarint(out, row.size());
+  for (const sql::Datum& value : row) sql::EncodeDatum(value, out);
+}
+
+sql::SqlStatus DeserializeRow(ByteReader* in, sql::Row* row) {
+  const uint64_t values = in->Varint();
+  row->resize(std::min<uint64_t>(values, in->left()));
+  for (sql::Datum& value : *row) SQL_RETURN_IF_BASE_ERROR(sql::DecodeDatum(in, &value));
+  return {};
+}
+
+sql::SqlStatus SpillError(const Status& status) {
+  if (status.ok()) return {};
+  if (spill::IsOverQuota(status)) return {"53400", status.message()};
+  return {status.code() == Code::kResourceExhausted ? "53100" : "58030", status.message()};
+}
+
+RowStore::RowStore(size_t memory_bytes, spill::Space space)
+    : memory_max_(memory_bytes), file_(std::move(space)) {}
 
 RowStore::~RowStore() = default;
 
 sql::SqlStatus RowStore::Append(sql::Row row) {
   const size_t bytes = MemoryOf(row);
-  if (directory_.empty() || (size() == kept_.size() && kept_bytes_ + bytes <= memory_max_)) {
+  if (size() == kept_.size() && !file_.workspace().ShouldSpill(kept_bytes_ + bytes, memory_max_)) {
     kept_bytes_ += bytes;
     kept_.push_back(std::move(row));
     return {};
@@ -40,37 +53,33 @@ void RowStore::Clear() {
   kept_.clear();
   last_page_.clear();
   pages_.clear();
-  file_.reset();
+  file_.Clear();
   kept_bytes_ = last_page_bytes_ = written_rows_ = 0;
   ++generation_;
 }
 
-// The address is unique in this process; another process may have the same name for a moment.
-sql::SqlStatus RowStore::OpenFile() {
-  env::FileSystem& files = env::PosixFileSystem();
-  const std::string prefix = "spill-" + std::to_string(reinterpret_cast<uintptr_t>(this)) + "-";
-  for (int attempt = 0;; ++attempt) {
-    const std::string path = env::JoinPath(directory_, prefix + std::to_string(attempt));
-    auto file = files.Open(path, env::OpenMode::kCreateNew);
-    if (file.ok()) {
-      file_ = std::move(*file);
-      return sql::FromStatus(files.Remove(path));
+sql::SqlStatus RowStore::ForEachBatch(size_t begin, size_t end, size_t rows_max,
+                                      const BatchVisitor& visit) const {
+  constexpr size_t kRowsPerYield = 256;
+  Reader reader(this);
+  std::vector<sql::Row> rows;
+  while (begin < end) {
+    rows.clear();
+    for (size_t bytes = 0; begin < end && rows.size() < rows_max && bytes < kBatchBytes;) {
+      SQL_ASSIGN_OR_RETURN(const sql::Row* row, reader.At(begin++));
+      bytes += MemoryOf(rows.emplace_back(*row));
+      if (rows.size() % kRowsPerYield == 0) env::GiveWay();
     }
-    if (file.status().code() != Code::kAlreadyExists || attempt == kSpillNameTries) {
-      return sql::SqlStatus("58030", "could not create temporary file: " + file.status().message());
-    }
+    SQL_RETURN_IF_ERROR(visit(rows));
   }
+  return {};
 }
 
 sql::SqlStatus RowStore::WriteLastPage() {
-  if (file_ == nullptr) SQL_RETURN_IF_ERROR(OpenFile());
   Bytes bytes;
-  for (const sql::Row& row : last_page_) {
-    PutVarint(&bytes, row.size());
-    for (const sql::Datum& value : row) sql::EncodeDatum(value, &bytes);
-  }
+  for (const sql::Row& row : last_page_) SerializeRow(row, &bytes);
   const uint64_t offset = file_bytes();
-  SQL_RETURN_IF_BASE_ERROR(file_->Write(offset, bytes));
+  SQL_RETURN_IF_ERROR(SpillError(file_.Write(offset, bytes)));
   written_rows_ += last_page_.size();
   pages_.push_back({written_rows_, offset + bytes.size()});
   last_page_.clear();
@@ -80,14 +89,11 @@ sql::SqlStatus RowStore::WriteLastPage() {
 
 sql::SqlStatus RowStore::ReadPage(size_t page, std::vector<sql::Row>* rows) const {
   const Page before = page == 0 ? Page() : pages_[page - 1];
-  SQL_ASSIGN_OR_RETURN_BASE(const Bytes bytes,
-                            file_->ReadExactly(before.end, pages_[page].end - before.end));
-  ByteReader in(bytes);
+  const Result<Bytes> bytes = file_.Read(before.end, pages_[page].end - before.end);
+  SQL_RETURN_IF_ERROR(SpillError(bytes.status()));
+  ByteReader in(*bytes);
   rows->resize(pages_[page].rows_end - before.rows_end);
-  for (sql::Row& row : *rows) {
-    row.resize(std::min<uint64_t>(in.Varint(), bytes.size()));
-    for (sql::Datum& value : row) SQL_RETURN_IF_BASE_ERROR(sql::DecodeDatum(&in, &value));
-  }
+  for (sql::Row& row : *rows) SQL_RETURN_IF_ERROR(DeserializeRow(&in, &row));
   return in.done() ? sql::SqlStatus() : sql::SqlStatus("XX001", "a temporary file is damaged");
 }
 

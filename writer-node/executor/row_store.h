@@ -2,28 +2,25 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "common/sql/datum.h"
 #include "common/sql/error.h"
-
-namespace borealis::env {
-class File;
-}
+#include "writer-node/spill/temp_file.h"
 
 namespace borealis::executor {
 
 inline constexpr size_t kSpillPageBytes = 64u << 10;  // of rows in memory
+inline constexpr size_t kBatchBytes = 2u << 20;  // of rows that are handled together
 
 // Rows are appended and then read in any order, also in turns. The first `memory_bytes` of them
-// stay in memory. The others are written in pages to a file that has no name, so that nothing is
-// left of it after a crash. Not thread-safe. File errors are 58030, or 53000 for a full disk.
+// stay in memory, or fewer when the workspace is tight. The others are written in pages to a
+// temporary file. Not thread-safe. File errors are those of SpillError().
 class RowStore {
  public:
-  // With an empty `directory` all rows stay in memory.
-  RowStore(size_t memory_bytes, std::string directory);
+  RowStore(size_t memory_bytes, spill::Space space);
   ~RowStore();
   RowStore(const RowStore&) = delete;
   RowStore& operator=(const RowStore&) = delete;
@@ -33,6 +30,11 @@ class RowStore {
   size_t size() const { return kept_.size() + written_rows_ + last_page_.size(); }
   size_t memory_bytes() const { return kept_bytes_ + last_page_bytes_; }
   uint64_t file_bytes() const { return pages_.empty() ? 0 : pages_.back().end; }
+
+  // Calls `visit` with the rows [begin, end), a bounded number of rows and bytes at a time.
+  using BatchVisitor = std::function<sql::SqlStatus(std::vector<sql::Row>& rows)>;
+  sql::SqlStatus ForEachBatch(size_t begin, size_t end, size_t rows_max,
+                              const BatchVisitor& visit) const;
 
   // Holds one page of the file. Use one reader for each position that moves on its own.
   class Reader {
@@ -54,15 +56,13 @@ class RowStore {
     uint64_t end = 0;     // offset
   };
 
-  sql::SqlStatus OpenFile();
   sql::SqlStatus WriteLastPage();
   sql::SqlStatus ReadPage(size_t page, std::vector<sql::Row>* rows) const;
 
   const size_t memory_max_;
-  const std::string directory_;
   std::vector<sql::Row> kept_;
   size_t kept_bytes_ = 0;
-  std::unique_ptr<env::File> file_;
+  spill::TempFile file_;
   std::vector<Page> pages_;
   size_t written_rows_ = 0;
   std::vector<sql::Row> last_page_;  // not yet written
@@ -71,5 +71,13 @@ class RowStore {
 };
 
 size_t MemoryOf(const sql::Row& row);
+
+// Append and read a row in the format of temporary files.
+void SerializeRow(const sql::Row& row, Bytes* out);
+sql::SqlStatus DeserializeRow(ByteReader* in, sql::Row* row);
+
+// Translates the failure of a temporary file: 53400 beyond temp_file_limit, 53100 for a full disk,
+// and else 58030.
+sql::SqlStatus SpillError(const Status& status);
 
 }  // namespace borealis::executor

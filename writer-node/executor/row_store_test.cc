@@ -22,7 +22,8 @@ void ExpectNumberedRow(RowStore::Reader* reader, size_t index, size_t n) {
 
 TEST(RowStore, SpillsAndReadsInAnyOrder) {
   constexpr size_t kRows = 5000, kMemory = 10'000;
-  RowStore store(kMemory, ::testing::TempDir());
+  spill::Workspace workspace({.directory = ::testing::TempDir()});
+  RowStore store(kMemory, {&workspace});
   RowStore::Reader reader(&store);
   for (size_t i = 0; i < kRows; ++i) {
     ASSERT_TRUE(store.Append(NumberedRow(i)).ok());
@@ -34,7 +35,8 @@ TEST(RowStore, SpillsAndReadsInAnyOrder) {
 }
 
 TEST(RowStore, AReaderForgetsItsPageWhenTheStoreIsCleared) {
-  RowStore store(0, ::testing::TempDir());
+  spill::Workspace workspace({.directory = ::testing::TempDir()});
+  RowStore store(0, {&workspace});
   RowStore::Reader reader(&store);
   for (size_t first : {0, 7}) {
     store.Clear();
@@ -44,7 +46,8 @@ TEST(RowStore, AReaderForgetsItsPageWhenTheStoreIsCleared) {
 }
 
 TEST(RowStore, ReportsAMissingDirectory) {
-  RowStore store(0, ::testing::TempDir() + "/no/such/directory");
+  spill::Workspace workspace({.directory = ::testing::TempDir() + "/no/such/directory"});
+  RowStore store(0, {&workspace});
   EXPECT_EQ(store.Append({sql::Datum::String(std::string(kSpillPageBytes, 'x'))}).sqlstate(),
             "58030");
 }

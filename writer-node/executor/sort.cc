@@ -6,7 +6,7 @@
 #include <iterator>
 
 #include "writer-node/executor/operators.h"
-#include "writer-node/executor/spool.h"
+#include "writer-node/executor/sorter.h"
 
 namespace borealis::executor {
 
@@ -31,125 +31,35 @@ SqlStatus Merge(ExecState* state, const RowLess& less, Row* begin, Row* middle, 
   return {};
 }
 
-// Sorts in memory; with a limit it keeps only the best rows, in a heap. Beyond work_mem it writes
-// sorted runs to a file and merges them all at once, which takes one page of memory for each.
 class SortOp final : public Operator {
  public:
   SortOp(ExecState* state, const planner::Sort& node)
       : state_(state),
         node_(node),
         child_(Build(state, *node.child)),
-        less_(node.keys, TypesOf(node.child->columns)),
-        memory_(state),
-        spilled_(state, 0) {}
+        sorter_(state, RowLess(node.keys, TypesOf(node.child->columns))) {}
 
   SqlStatus Open() override {
-    rows_.clear();
-    runs_.clear();
-    unfinished_.clear();
-    spilled_.Clear();
-    memory_.ReleaseAll();
-    position_ = 0;
-    SQL_RETURN_IF_ERROR(Load());
-    if (runs_.empty()) return SortRows(state_, less_, &rows_);
-    SQL_RETURN_IF_ERROR(WriteRun());
-    for (Run& run : runs_) SQL_RETURN_IF_ERROR(Advance(&run));
-    return {};
-  }
-
-  SqlResult<bool> Next(Row* row) override {
-    SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    if (position_ < rows_.size()) {
-      row->swap(rows_[position_++]);
-      return true;
-    }
-    if (unfinished_.empty()) return false;
-    std::pop_heap(unfinished_.begin(), unfinished_.end(), Later{less_});
-    Run* run = unfinished_.back();
-    unfinished_.pop_back();
-    *row = *run->head;
-    SQL_RETURN_IF_ERROR(Advance(run));
-    return true;
-  }
-
- private:
-  struct Run {
-    RowStore::Reader reader;
-    size_t next = 0;
-    size_t end = 0;
-    const Row* head = nullptr;
-  };
-  // Of equal rows the one of the earlier run comes first, which keeps the sort stable.
-  struct Later {
-    const RowLess& less;
-    bool operator()(const Run* a, const Run* b) const {
-      const int order = less.Compare(*a->head, *b->head);
-      return order != 0 ? order > 0 : a > b;
-    }
-  };
-
-  SqlStatus Load() {
     SQL_ASSIGN_OR_RETURN(const auto limit, EvalCount(state_, node_.limit, true));
     SQL_ASSIGN_OR_RETURN(const auto offset, EvalCount(state_, node_.offset, false));
-    size_t keep = SIZE_MAX;
-    if (limit.has_value()) {
-      keep = static_cast<size_t>(*limit) + static_cast<size_t>(offset.value_or(0));
-    }
-    const auto less = std::cref(less_);
+    sorter_.Reset(limit.has_value()
+                      ? static_cast<size_t>(*limit) + static_cast<size_t>(offset.value_or(0))
+                      : SIZE_MAX);
     SQL_RETURN_IF_ERROR(child_->Open());
     for (Row row;;) {
       SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(&row));
-      if (!more) return {};
-      if (rows_.size() == keep) {
-        if (keep == 0 || !less(row, rows_.front())) continue;
-        std::pop_heap(rows_.begin(), rows_.end(), less);
-        rows_.back() = row;
-        std::push_heap(rows_.begin(), rows_.end(), less);
-        continue;
-      }
-      SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(row)));
-      rows_.push_back(row);
-      if (rows_.size() == keep) std::make_heap(rows_.begin(), rows_.end(), less);
-      if (memory_.bytes() > RunBytes()) SQL_RETURN_IF_ERROR(WriteRun());
+      if (!more) return sorter_.Sort();
+      SQL_RETURN_IF_ERROR(sorter_.Add(row));
     }
   }
 
-  // Runs grow with their number, so that the pages of the merge take no more than one run did.
-  size_t RunBytes() const {
-    if (state_->context.temp_directory.empty()) return SIZE_MAX;
-    return std::max(state_->work_memory(), runs_.size() * kSpillPageBytes);
-  }
+  SqlResult<bool> Next(Row* row) override { return sorter_.Next(row); }
 
-  SqlStatus WriteRun() {
-    SQL_RETURN_IF_ERROR(SortRows(state_, less_, &rows_));
-    runs_.push_back({spilled_.NewReader(), spilled_.size(), spilled_.size() + rows_.size()});
-    for (Row& row : rows_) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_RETURN_IF_ERROR(spilled_.Append(std::move(row)));
-    }
-    rows_.clear();
-    memory_.ReleaseAll();
-    return {};
-  }
-
-  SqlStatus Advance(Run* run) {
-    if (run->next == run->end) return {};
-    SQL_ASSIGN_OR_RETURN(run->head, run->reader.At(run->next++));
-    unfinished_.push_back(run);
-    std::push_heap(unfinished_.begin(), unfinished_.end(), Later{less_});
-    return {};
-  }
-
+ private:
   ExecState* const state_;
   const planner::Sort& node_;
   OperatorPtr child_;
-  const RowLess less_;
-  MemoryAccount memory_;
-  std::vector<Row> rows_;
-  size_t position_ = 0;
-  Spool spilled_;
-  std::vector<Run> runs_;
-  std::vector<Run*> unfinished_;  // a heap
+  Sorter sorter_;
 };
 
 }  // namespace

@@ -4,6 +4,13 @@
 
 namespace borealis::executor {
 
+SqlResult<bool> RowQueue::Next(Row* row) {
+  if (position_ == rows_.size()) return false;
+  SQL_ASSIGN_OR_RETURN(const Row* found, reader_.At(position_++));
+  *row = *found;
+  return true;
+}
+
 void LazyRows::Reset() {
   rows_.Clear();
   opened_ = ended_ = false;

@@ -30,7 +30,7 @@ class Spool {
  public:
   explicit Spool(ExecState* state) : Spool(state, state->work_memory()) {}
   Spool(ExecState* state, size_t memory_bytes)
-      : store_(memory_bytes, state->context.temp_directory), memory_(state) {}
+      : store_(memory_bytes, state->context.space), memory_(state) {}
 
   SqlStatus Append(Row row) {
     SQL_RETURN_IF_ERROR(store_.Append(std::move(row)));
@@ -42,11 +42,34 @@ class Spool {
     memory_.ReleaseAll();
   }
   size_t size() const { return store_.size(); }
+  SqlStatus ForEachBatch(size_t rows_max, const RowStore::BatchVisitor& visit) const {
+    return store_.ForEachBatch(0, size(), rows_max, visit);
+  }
   RowStore::Reader NewReader() const { return RowStore::Reader(&store_); }
 
  private:
   RowStore store_;
   MemoryAccount memory_;
+};
+
+// Rows that are collected first, and then handed out once, in order.
+class RowQueue {
+ public:
+  explicit RowQueue(ExecState* state) : rows_(state), reader_(rows_.NewReader()) {}
+
+  SqlStatus Push(Row row) { return rows_.Append(std::move(row)); }
+  // Returns false at the end.
+  SqlResult<bool> Next(Row* row);
+  void Clear() {
+    rows_.Clear();
+    position_ = 0;
+  }
+  bool empty() const { return rows_.size() == 0; }
+
+ private:
+  Spool rows_;
+  RowStore::Reader reader_;
+  size_t position_ = 0;
 };
 
 // The rows of a plan, computed only as far as they are asked for, and then kept.

@@ -53,10 +53,18 @@ SqlStatus ExecState::EvalAll(const std::vector<sql::ExprPtr>& exprs, const Datum
 
 SqlStatus ExecState::Charge(size_t bytes) {
   memory_used_ += bytes;
-  if (memory_used_ <= context.memory_max) return {};
+  if (memory_used_ <= context.memory_max) {
+    return bytes < kSpillPageBytes ? SqlStatus() : CheckWriterMemory();
+  }
   return SqlStatus("53200", "out of memory")
       .WithDetail("The statement needs more than " + std::to_string(context.memory_max >> 20) +
                   " MiB for sorting, hashing or changed rows.");
+}
+
+SqlStatus ExecState::CheckWriterMemory() const {
+  const Status status = context.space.workspace->CheckMemory(memory_used_);
+  return status.ok() ? SqlStatus()
+                     : SqlStatus("53200", "out of memory").WithDetail(status.message());
 }
 
 SqlStatus ExecState::CheckCancel() {
@@ -64,7 +72,10 @@ SqlStatus ExecState::CheckCancel() {
 }
 
 SqlStatus ExecState::CheckCancelNow() {
+  // A short statement never gets here, so it is not failed for the memory that others use.
+  constexpr uint32_t kChecksPerMemoryCheck = 32;
   GiveWay();
+  if (++slow_checks_ % kChecksPerMemoryCheck == 0) SQL_RETURN_IF_ERROR(CheckWriterMemory());
   return context.session == nullptr ? SqlStatus() : context.session->CheckCancel();
 }
 

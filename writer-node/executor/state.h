@@ -70,11 +70,15 @@ class ExecState : public sql::SubplanRunner {
 
   // Returns how much one sort or store of rows may keep before it spills.
   size_t work_memory() const { return std::min(context.work_mem, context.memory_max / 8); }
+  // Returns whether a structure of `held` bytes, which may keep `allowance`, must move to disk.
+  bool ShouldSpill(size_t held, size_t allowance) const {
+    return context.space.workspace->ShouldSpill(held, allowance);
+  }
   size_t free_memory() const {
     return context.memory_max - std::min(context.memory_max, memory_used_);
   }
-  // Counts memory that grows with the data; 53200 beyond ExecContext::memory_max. Released with the
-  // execution.
+  // Counts memory that grows with the data; 53200 beyond ExecContext::memory_max, or if the writer
+  // runs out of memory. Released with the execution.
   SqlStatus Charge(size_t bytes);
   void Release(size_t bytes) { memory_used_ -= std::min(memory_used_, bytes); }
   // 57014 once the statement was cancelled. For each row of a loop: every 16th call lets other
@@ -106,10 +110,13 @@ class ExecState : public sql::SubplanRunner {
 
  private:
   struct SubplanState;
+  SqlStatus CheckWriterMemory() const;
+
   std::map<const catalog::TableDescriptor*, std::unique_ptr<catalog::TableCodec>> codecs_;
   std::vector<std::unique_ptr<SubplanState>> subplans_;
   std::vector<std::unique_ptr<CteState>> ctes_;
   size_t memory_used_ = 0;
+  uint32_t slow_checks_ = 0;  // calls of CheckCancelNow()
   uint32_t cancel_calls_ = 0;
 };
 

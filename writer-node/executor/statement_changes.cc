@@ -5,6 +5,15 @@
 #include "writer-node/executor/pending_checks.h"
 
 namespace borealis::executor {
+namespace {
+
+HeldWrite ParseHeldWrite(ByteView stored) {
+  HeldWrite write{true, static_cast<txn::AccessKind>(stored[0]), std::nullopt};
+  if (stored[1] != 0) write.value.emplace(stored.substr(2));
+  return write;
+}
+
+}  // namespace
 
 StatementChanges& StatementChanges::Of(ExecState* state) {
   if (state->changes == nullptr) state->changes = std::make_shared<StatementChanges>(state);
@@ -17,15 +26,36 @@ SqlStatus StatementChanges::Write(const Bytes& key, std::optional<Bytes> value,
     txn::Txn& txn = state_->txn();
     return state_->TxnError(value ? txn.Put(key, *value, kind) : txn.Delete(key, kind));
   }
-  SQL_RETURN_IF_ERROR(state_->Charge(sizeof(HeldWrite) + key.size() + (value ? value->size() : 0)));
-  held_back_.push_back({key, std::move(value), kind});
-  latest_[held_back_.back().key] = &held_back_.back().value;
-  return {};
+  SQL_ASSIGN_OR_RETURN(const HeldWrite earlier, HeldBack(key));
+  // As in the transaction, the stronger kind carries the write.
+  if (earlier.exists && earlier.kind == txn::AccessKind::kUpdate) kind = earlier.kind;
+  Bytes stored;
+  PutU8(&stored, static_cast<uint8_t>(kind));
+  PutU8(&stored, value ? 1 : 0);
+  if (value) stored += *value;
+  held_back_.Put(key, std::move(stored));
+  return SpillError(held_back_.Spill());
 }
 
-const std::optional<Bytes>* StatementChanges::HeldBack(const Bytes& key) const {
-  const auto found = latest_.find(key);
-  return found == latest_.end() ? nullptr : found->second;
+SqlResult<HeldWrite> StatementChanges::HeldBack(const Bytes& key) const {
+  if (!hold_back_) return HeldWrite();
+  const auto found = held_back_.Find(key);
+  SQL_RETURN_IF_ERROR(SpillError(found.status()));
+  return found->has_value() ? ParseHeldWrite(**found) : HeldWrite();
+}
+
+SqlStatus StatementChanges::WriteHeldBack() {
+  if (!std::exchange(hold_back_, false)) return {};
+  for (spill::SpillMap::Cursor held(held_back_, {}, {}, /*reverse=*/false);;) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    const Result<bool> more = held.Next();
+    SQL_RETURN_IF_ERROR(SpillError(more.status()));
+    if (!*more) break;
+    HeldWrite write = ParseHeldWrite(held.value());
+    SQL_RETURN_IF_ERROR(Write(Bytes(held.key()), std::move(write.value), write.kind));
+  }
+  held_back_.Clear();
+  return {};
 }
 
 ChangeEvents* StatementChanges::AddEvents(const binder::RuleSet& all_rules, TableId table,
@@ -41,17 +71,8 @@ ChangeEvents* StatementChanges::AddEvents(const binder::RuleSet& all_rules, Tabl
 }
 
 SqlStatus StatementChanges::Finish() {
-  hold_back_ = false;
-  latest_.clear();
-  for (; !held_back_.empty(); held_back_.pop_front()) {
-    SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    HeldWrite& write = held_back_.front();
-    SQL_RETURN_IF_ERROR(Write(write.key, std::move(write.value), write.kind));
-  }
-  for (; !queue_.empty(); queue_.pop_front()) {
-    SQL_RETURN_IF_ERROR(Handle(&queue_.front()));
-    state_->Release(queue_.front().charged);
-  }
+  SQL_RETURN_IF_ERROR(WriteHeldBack());
+  for (; !queue_.empty(); queue_.pop_front()) SQL_RETURN_IF_ERROR(Handle(&queue_.front()));
   // The commit follows at once. Checked here, an error that follows from a snapshot at the local
   // version is confirmed like any other of the statement.
   return state_->context.auto_commit ? RunPendingChecks(state_, /*all=*/true) : SqlStatus();
@@ -63,32 +84,30 @@ SqlStatus StatementChanges::Handle(ChangeEvents* events) {
   const size_t queued = queue_.size();
   for (size_t i = 0; i < rules.inbound.size(); ++i) {
     SQL_RETURN_IF_ERROR(
-        ApplyReferentialActions(state_, *events, rules.inbound[i], std::move(events->lost[i])));
+        ApplyReferentialActions(state_, *events, rules.inbound[i], events->lost[i]));
   }
   changed_again_ |= queue_.size() > queued;
   for (size_t i = 0; i < rules.outbound.size(); ++i) {
     const binder::ForeignKeyRule& rule = rules.outbound[i];
-    std::vector<Row>& values = events->references[i].rows;
+    const ValueList& values = events->references[i];
     if (values.empty()) continue;
     if (IsDeferred(state_->txn(), *rule.constraint)) {
-      Defer(&state_->txn(), {PendingCheck::Kind::kReferences, table.id, table.id,
-                             rule.constraint->oid, std::move(values)});
+      SQL_RETURN_IF_ERROR(Defer(state_, {PendingCheck::Kind::kReferences, table.id, table.id, rule.constraint->oid}, values));
       continue;
     }
     const ForeignKey key(state_, rule.child, rule.parent, *rule.constraint);
-    SQL_RETURN_IF_ERROR(key.CheckReferences(values, changed_again_));
+    SQL_RETURN_IF_ERROR(values.ForEachBatch([&](const std::vector<Row>& batch) { return key.CheckReferences(batch, changed_again_); }));
   }
   for (size_t i = 0; i < rules.indexes.size(); ++i) {
-    std::vector<Row>& values = events->unique[i].rows;
+    const ValueList& values = events->unique[i];
     if (values.empty()) continue;
     const catalog::IndexDescriptor& index = table.secondary[i];
     const catalog::ConstraintDescriptor* constraint = table.ConstraintOf(index.id);
     if (constraint != nullptr && IsDeferred(state_->txn(), *constraint)) {
-      Defer(&state_->txn(),
-            {PendingCheck::Kind::kUnique, table.id, table.id, constraint->oid, std::move(values)});
+      SQL_RETURN_IF_ERROR(Defer(state_, {PendingCheck::Kind::kUnique, table.id, table.id, constraint->oid}, values));
       continue;
     }
-    SQL_RETURN_IF_ERROR(CheckDeferrableUnique(state_, rules.table, index, values));
+    SQL_RETURN_IF_ERROR(values.ForEachBatch([&](const std::vector<Row>& batch) { return CheckDeferrableUnique(state_, rules.table, index, batch); }));
   }
   return {};
 }

@@ -8,26 +8,26 @@
 
 #include <deque>
 #include <optional>
-#include <unordered_map>
-#include <unordered_set>
 #include <vector>
 
 #include "writer-node/binder/table_rules.h"
 #include "writer-node/executor/state.h"
+#include "writer-node/executor/value_list.h"
+#include "writer-node/spill/spill_map.h"
 
 namespace borealis::executor {
 
-// Distinct tuples of values, in the order in which they first appeared.
-struct ValueList {
-  std::vector<Row> rows;
-  std::unordered_set<Bytes> seen;
-};
-
 // Referenced keys that rows have lost.
 struct LostKeys {
-  std::vector<Row> deleted;
-  std::vector<Row> updated;
-  std::vector<Row> updated_to;  // parallel to `updated`
+  ValueList deleted;
+  ValueList updated;  // the old key, followed by the new one
+};
+
+// The last write of a key that is held back.
+struct HeldWrite {
+  bool exists = false;
+  txn::AccessKind kind = txn::AccessKind::kUpdate;
+  std::optional<Bytes> value;  // none for a delete
 };
 
 // What remains to be done for some changes of one table.
@@ -38,7 +38,6 @@ struct ChangeEvents {
   std::vector<ValueList> references;  // new ones, parallel to rules->outbound
   std::vector<LostKeys> lost;         // parallel to rules->inbound
   std::vector<ValueList> unique;      // new keys of deferrable indexes, parallel to rules->indexes
-  size_t charged = 0;
 };
 
 class StatementChanges {
@@ -46,15 +45,14 @@ class StatementChanges {
   // Returns the changes of the execution's current turn.
   static StatementChanges& Of(ExecState* state);
   explicit StatementChanges(ExecState* state)
-      : state_(state), hold_back_(state->plan.modifying_ctes) {}
+      : state_(state), hold_back_(state->plan.modifying_ctes), held_back_(state->context.space, state->work_memory()) {}
 
   // Keeps all further writes from the transaction until Finish(), so that scans and sub-selects see
   // the tables as they were before the statement.
   void HoldBackWrites() { hold_back_ = true; }
   // Puts a value, or deletes the key if there is none.
   SqlStatus Write(const Bytes& key, std::optional<Bytes> value, txn::AccessKind kind);
-  // Returns what a write that is held back leaves under the key; null if there is no such write.
-  const std::optional<Bytes>* HeldBack(const Bytes& key) const;
+  SqlResult<HeldWrite> HeldBack(const Bytes& key) const;
 
   // Returns a new entry of the queue, which stays in place until Finish() has handled it.
   ChangeEvents* AddEvents(const binder::RuleSet& all_rules, TableId table, int update_depth);
@@ -64,23 +62,18 @@ class StatementChanges {
   SqlStatus Finish();
 
  private:
-  struct HeldWrite {
-    Bytes key;
-    std::optional<Bytes> value;
-    txn::AccessKind kind;
-  };
+  SqlStatus WriteHeldBack();
   SqlStatus Handle(ChangeEvents* events);
 
   ExecState* const state_;
   bool hold_back_;
-  std::deque<HeldWrite> held_back_;
-  std::unordered_map<std::string_view, const std::optional<Bytes>*> latest_;  // by key
+  spill::SpillMap held_back_;  // to u8 access kind, u8 1 for a put, and the value
   std::deque<ChangeEvents> queue_;
   bool changed_again_ = false;  // a referential action has changed rows
 };
 
 // Carries out what a foreign key prescribes for lost keys. Defined in referential_actions.cc.
 SqlStatus ApplyReferentialActions(ExecState* state, const ChangeEvents& events,
-                                  const binder::ForeignKeyRule& rule, LostKeys lost);
+                                  const binder::ForeignKeyRule& rule, const LostKeys& lost);
 
 }  // namespace borealis::executor

@@ -1,5 +1,6 @@
 #include "writer-node/executor/subplan.h"
 
+#include <functional>
 #include <utility>
 
 #include "common/sql/arrays.h"
@@ -124,15 +125,13 @@ SqlStatus ExecState::SubplanState::LoadHashTable(const sql::Expr& expr) {
     if (types[i].collation == nullptr)
       types[i].collation = subplan_.plan->columns[i].type.collation;
   }
-  complete_rows_ = MakeRowSet(types);
-  rows_with_null_ = MakeRowSet(types);
+  complete_rows_.emplace(state_, types);
+  rows_with_null_.emplace(state_, types);
   SQL_RETURN_IF_ERROR(Open(nullptr));
   for (Row row;;) {
     SQL_ASSIGN_OR_RETURN(const bool more, root_->Next(&row));
     if (!more) return {};
-    if ((HasNull(row) ? rows_with_null_ : complete_rows_)->insert(row).second) {
-      SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(row) + kHashEntryBytes));
-    }
+    SQL_RETURN_IF_ERROR((HasNull(row) ? rows_with_null_ : complete_rows_)->Insert(row).status());
   }
 }
 
@@ -143,15 +142,19 @@ SqlResult<Datum> ExecState::SubplanState::FindInHashTable(const sql::Expr& expr,
                                                           const Row& left) {
   if (!complete_rows_.has_value()) SQL_RETURN_IF_ERROR(LoadHashTable(expr));
   const bool complete = !HasNull(left);
-  if (complete && complete_rows_->contains(left)) return Datum::Bool(true);
+  if (complete) {
+    SQL_ASSIGN_OR_RETURN(const bool contained, complete_rows_->Contains(left));
+    if (contained) return Datum::Bool(true);
+  }
   Datum found = Datum::Bool(false);
-  for (const RowSet* rows : {&*rows_with_null_, &*complete_rows_}) {
-    if (complete && rows == &*complete_rows_) break;
-    for (const Row& right : *rows) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_RETURN_IF_ERROR(CompareOneRow(expr, context, left, right, &found).status());
-      if (found.is_null()) return found;
-    }
+  const auto compare = [&](const Row& right) -> SqlResult<bool> {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    SQL_RETURN_IF_ERROR(CompareOneRow(expr, context, left, right, &found).status());
+    return !found.is_null();
+  };
+  SQL_RETURN_IF_ERROR(rows_with_null_->ForEach(std::cref(compare)));
+  if (!complete && !found.is_null()) {
+    SQL_RETURN_IF_ERROR(complete_rows_->ForEach(std::cref(compare)));
   }
   return found;
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "writer-node/executor/spilling_sets.h"
 #include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
@@ -33,8 +34,8 @@ struct ExecState::SubplanState {
   // kept.
   std::optional<Datum> value_;
   std::unique_ptr<LazyRows> rows_;
-  std::optional<RowSet> complete_rows_;  // without a NULL
-  std::optional<RowSet> rows_with_null_;
+  std::optional<SpillingRowSet> complete_rows_;  // without a NULL
+  std::optional<SpillingRowSet> rows_with_null_;
 };
 
 }  // namespace borealis::executor

@@ -1,6 +1,7 @@
 #include "writer-node/executor/table_writer.h"
 
 #include <algorithm>
+#include <unordered_set>
 
 #include "writer-node/executor/constraint_errors.h"
 #include "writer-node/executor/exclusion_check.h"
@@ -187,8 +188,8 @@ SqlStatus TableWriter::RequireFree(std::span<const RowChange> changes,
   if (!stored.ok()) return state_->TxnError(stored.status());
   std::unordered_set<std::string_view> seen;
   for (size_t i = 0; i < keys.size(); ++i) {
-    const std::optional<Bytes>* own = changes_.HeldBack(keys[i]);
-    const bool taken = own != nullptr ? own->has_value() : (*stored)[i];
+    SQL_ASSIGN_OR_RETURN(const HeldWrite own, changes_.HeldBack(keys[i]));
+    const bool taken = own.exists ? own.value.has_value() : (*stored)[i];
     if (!taken && seen.insert(keys[i]).second) continue;
     current_ = owners[i].first;
     const catalog::IndexDescriptor& index = *owners[i].second;
@@ -210,7 +211,7 @@ SqlStatus TableWriter::WriteNewKeys(const RowChange& change, Step* step) {
     if (!index.deferrable && !index.is_exclusion()) continue;
     SQL_ASSIGN_OR_RETURN(Row values, IndexValuesOf(index, change.after));
     if (!codec_.index(index.id).CanCollide(values)) continue;
-    SQL_RETURN_IF_ERROR(AddValues(std::move(values), &events().unique[entry.index]));
+    SQL_RETURN_IF_ERROR(events().unique[entry.index].AddDistinct(*state_, std::move(values)));
   }
   return {};
 }
@@ -225,7 +226,7 @@ SqlStatus TableWriter::NoteReferences(const RowChange& change) {
         AreIdentical(values, ColumnValues(table(), key.columns, change.before))) {
       continue;
     }
-    SQL_RETURN_IF_ERROR(AddValues(std::move(values), &events().references[i]));
+    SQL_RETURN_IF_ERROR(events().references[i].AddDistinct(*state_, std::move(values)));
   }
   return {};
 }
@@ -236,26 +237,11 @@ SqlStatus TableWriter::NoteLostKeys(const RowChange& change) {
     Row before = ColumnValues(table(), columns, change.before);
     Row after = change.after.empty() ? Row() : ColumnValues(table(), columns, change.after);
     if (CountNulls(before) > 0 || AreIdentical(before, after)) continue;
-    SQL_RETURN_IF_ERROR(ChargeEvents(MemoryOf(before) + MemoryOf(after)));
     LostKeys& lost = events().lost[i];
-    (after.empty() ? lost.deleted : lost.updated).push_back(std::move(before));
-    if (!after.empty()) lost.updated_to.push_back(std::move(after));
+    before.insert(before.end(), after.begin(), after.end());
+    SQL_RETURN_IF_ERROR((after.empty() ? lost.deleted : lost.updated).Add(*state_, std::move(before)));
   }
   return {};
-}
-
-SqlStatus TableWriter::AddValues(Row values, ValueList* list) {
-  Bytes encoded;
-  for (const Datum& value : values) sql::EncodeDatum(value, &encoded);
-  const size_t bytes = MemoryOf(values) + sizeof(Bytes) + encoded.size();
-  if (!list->seen.insert(std::move(encoded)).second) return {};
-  list->rows.push_back(std::move(values));
-  return ChargeEvents(bytes);
-}
-
-SqlStatus TableWriter::ChargeEvents(size_t bytes) {
-  events().charged += bytes;
-  return state_->Charge(bytes);
 }
 
 ChangeEvents& TableWriter::events() {
@@ -263,15 +249,53 @@ ChangeEvents& TableWriter::events() {
   return *events_;
 }
 
+bool TableWriter::Step::TakesKey() const {
+  return (!new_key.empty() && new_key != old_key) ||
+         std::any_of(entries.begin(), entries.end(), [](const EntryChange& entry) {
+           return entry.after && entry.after->exclusive && entry.moves();
+         });
+}
+
 SqlStatus TableWriter::Apply(std::span<const RowChange> changes, bool known_free) {
+  SQL_ASSIGN_OR_RETURN(std::vector<Step> steps, PrepareAll(changes, /*remove_old_keys=*/true));
+  return WriteAll(changes, std::move(steps), known_free);
+}
+
+// A batch that takes a unique key waits until all batches have given up their old keys.
+SqlStatus TableWriter::ApplyAll(const ChangeList& changes) {
+  if (changes.is_one_batch()) {
+    return changes.ForEachBatch([this](std::span<const RowChange> batch) { return Apply(batch); });
+  }
+  ChangeList waiting(state_);
+  SQL_RETURN_IF_ERROR(changes.ForEachBatch([&](std::span<const RowChange> batch) -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(std::vector<Step> steps, PrepareAll(batch, /*remove_old_keys=*/true));
+    if (std::ranges::none_of(steps, &Step::TakesKey)) {
+      return WriteAll(batch, std::move(steps), /*known_free=*/true);
+    }
+    for (const RowChange& change : batch) SQL_RETURN_IF_ERROR(waiting.Append(change));
+    return {};
+  }));
+  return waiting.ForEachBatch([this](std::span<const RowChange> batch) -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(std::vector<Step> steps, PrepareAll(batch, /*remove_old_keys=*/false));
+    return WriteAll(batch, std::move(steps), /*known_free=*/false);
+  });
+}
+
+SqlResult<std::vector<TableWriter::Step>> TableWriter::PrepareAll(
+    std::span<const RowChange> changes, bool remove_old_keys) {
   std::vector<Step> steps;
   steps.reserve(changes.size());
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_ASSIGN_OR_RETURN(Step step, Prepare(changes[current_]));
-    SQL_RETURN_IF_ERROR(RemoveOldKeys(step));
+    if (remove_old_keys) SQL_RETURN_IF_ERROR(RemoveOldKeys(step));
     steps.push_back(std::move(step));
   }
+  return steps;
+}
+
+SqlStatus TableWriter::WriteAll(std::span<const RowChange> changes, std::vector<Step> steps,
+                                bool known_free) {
   if (!known_free) SQL_RETURN_IF_ERROR(RequireFree(changes, steps));
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());

@@ -11,15 +11,10 @@
 #include <span>
 #include <vector>
 
+#include "writer-node/executor/change_list.h"
 #include "writer-node/executor/statement_changes.h"
 
 namespace borealis::executor {
-
-// A row before and after a change. An empty row stands for none; every table has a column.
-struct RowChange {
-  Row before;
-  Row after;
-};
 
 // The key under which a unique index holds a row.
 struct UniqueKey {
@@ -48,6 +43,8 @@ class TableWriter {
   // StatementChanges::Finish(). A key that one of the rows gives up is free for another. New rows
   // must be complete. `known_free`: the caller has locked and looked up all their unique keys.
   SqlStatus Apply(std::span<const RowChange> changes, bool known_free = false);
+  // Does the same for any number of changes, in bounded memory.
+  SqlStatus ApplyAll(const ChangeList& changes);
   // Returns the position of the change that Apply() failed at.
   size_t failed_at() const { return current_; }
 
@@ -63,6 +60,8 @@ class TableWriter {
     Bytes new_key;
     txn::AccessKind kind = txn::AccessKind::kNoKeyUpdate;
     std::vector<EntryChange> entries;  // only those that change
+    // Returns whether the row gets a unique key that it did not have.
+    bool TakesKey() const;
   };
 
   SqlResult<std::optional<catalog::IndexEntry>> EntryOf(size_t index, const Row& row);
@@ -70,13 +69,13 @@ class TableWriter {
   // Adds the entries of an inverted index that go and that come.
   SqlStatus PrepareTerms(size_t index, const RowChange& change, Step* step);
   SqlResult<Step> Prepare(const RowChange& change);
+  SqlResult<std::vector<Step>> PrepareAll(std::span<const RowChange> changes, bool remove_old_keys);
+  SqlStatus WriteAll(std::span<const RowChange> changes, std::vector<Step> steps, bool known_free);
   SqlStatus RemoveOldKeys(const Step& step);
   SqlStatus RequireFree(std::span<const RowChange> changes, const std::vector<Step>& steps);
   SqlStatus WriteNewKeys(const RowChange& change, Step* step);
   SqlStatus NoteReferences(const RowChange& change);
   SqlStatus NoteLostKeys(const RowChange& change);
-  SqlStatus AddValues(Row values, ValueList* list);
-  SqlStatus ChargeEvents(size_t bytes);
   ChangeEvents& events();
 
   ExecState* const state_;

@@ -1,78 +1,94 @@
 // The operators for UPDATE, DELETE and MERGE. Each computes all its changes, and RETURNING, before
 // it writes, so its sub-selects see the table as it was.
-#include <unordered_set>
-
+#include "writer-node/executor/change_list.h"
 #include "writer-node/executor/dml.h"
+#include "writer-node/executor/spilling_sets.h"
 
 namespace borealis::executor {
 namespace {
 
-class UpdateOrDeleteOp final : public DmlOp {
+// Makes at most one change of each input, and applies them all at the end.
+class ChangingOp : public DmlOp {
+ public:
+  using DmlOp::DmlOp;
+
+ protected:
+  // Returns an empty change for none.
+  virtual SqlResult<RowChange> ChangeOf(const Row& input, KeySet* changed) = 0;
+
+  // Returns whether the statement has not changed this row before, and notes it as changed.
+  SqlResult<bool> IsFirstChange(const Row& row, KeySet* changed) {
+    const Bytes key = writer_.codec().PrimaryKey(row.data());
+    SQL_ASSIGN_OR_RETURN(const bool by_other, ChangedByOtherPart(key));
+    if (by_other) return false;
+    return changed->Insert(key);
+  }
+
+ private:
+  SqlStatus Run(const Spool& inputs) final {
+    ChangeList changes(state_);
+    KeySet changed(*state_);
+    RowStore::Reader reader = inputs.NewReader();
+    for (size_t i = 0; i < inputs.size(); ++i) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      SQL_ASSIGN_OR_RETURN(const Row* input, reader.At(i));
+      SQL_ASSIGN_OR_RETURN(RowChange change, ChangeOf(*input, &changed));
+      if (change.before.empty() && change.after.empty()) continue;
+      SQL_RETURN_IF_ERROR(Return(change.after.empty() ? change.before : change.after, *input));
+      SQL_RETURN_IF_ERROR(changes.Append(std::move(change)));
+    }
+    return writer_.ApplyAll(changes);
+  }
+};
+
+class UpdateOrDeleteOp final : public ChangingOp {
  public:
   // `set` is null for a DELETE.
   UpdateOrDeleteOp(ExecState* state, const planner::DmlNode& node, const planner::Assignments* set)
-      : DmlOp(state, node), set_(set) {}
+      : ChangingOp(state, node), set_(set) {}
 
  private:
-  SqlStatus Run(std::vector<Row> inputs) override {
-    std::vector<RowChange> changes;
-    std::unordered_set<Bytes> seen;  // a row that FROM joins twice is changed once
-    for (Row& input : inputs) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      RowChange change{OldRow(input), {}};
-      Bytes key = writer_.codec().PrimaryKey(change.before.data());
-      if (ChangedByOtherPart(key) || !seen.insert(std::move(key)).second) continue;
-      if (set_ != nullptr) {
-        change.after = change.before;
-        SQL_RETURN_IF_ERROR(Assign(*set_, input, &change.after));
-        SQL_RETURN_IF_ERROR(Complete(&change.after));
-        SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(change.after)));
-      }
-      SQL_RETURN_IF_ERROR(Return(set_ != nullptr ? change.after : change.before, input));
-      changes.push_back(std::move(change));
-      input = Row();
+  SqlResult<RowChange> ChangeOf(const Row& input, KeySet* changed) override {
+    RowChange change{OldRow(input), {}};
+    SQL_ASSIGN_OR_RETURN(const bool first, IsFirstChange(change.before, changed));
+    if (!first) return RowChange();  // a row that FROM joins twice is changed once
+    if (set_ != nullptr) {
+      change.after = change.before;
+      SQL_RETURN_IF_ERROR(Assign(*set_, input, &change.after));
+      SQL_RETURN_IF_ERROR(Complete(&change.after));
     }
-    return writer_.Apply(changes);
+    return change;
   }
 
   const planner::Assignments* const set_;
 };
 
-class MergeOp final : public DmlOp {
+class MergeOp final : public ChangingOp {
  public:
-  MergeOp(ExecState* state, const planner::Merge& node) : DmlOp(state, node), merge_(node) {}
+  MergeOp(ExecState* state, const planner::Merge& node) : ChangingOp(state, node), merge_(node) {}
 
  private:
-  SqlStatus Run(std::vector<Row> inputs) override {
+  SqlResult<RowChange> ChangeOf(const Row& input, KeySet* changed) override {
     // A key column is null only where the join found no target row.
     const auto key_position = static_cast<size_t>(writer_.codec().primary().positions()[0]);
-    std::vector<RowChange> changes;
-    std::unordered_set<Bytes> seen;
-    for (Row& input : inputs) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      const bool matched = !input[node_.old_slots[key_position]].is_null();
-      SQL_ASSIGN_OR_RETURN(const planner::MergeWhen* when, FirstThatApplies(matched, input));
-      if (when == nullptr || when->action == parser::MergeAction::kNothing) continue;
-      RowChange change;
-      if (matched) {
-        change.before = OldRow(input);
-        Bytes key = writer_.codec().PrimaryKey(change.before.data());
-        if (ChangedByOtherPart(key) || !seen.insert(std::move(key)).second) {
-          return SqlStatus("21000", "MERGE command cannot affect row a second time")
-              .WithHint("Ensure that not more than one source row matches any one target row.");
-        }
+    const bool matched = !input[node_.old_slots[key_position]].is_null();
+    SQL_ASSIGN_OR_RETURN(const planner::MergeWhen* when, FirstThatApplies(matched, input));
+    RowChange change;
+    if (when == nullptr || when->action == parser::MergeAction::kNothing) return change;
+    if (matched) {
+      change.before = OldRow(input);
+      SQL_ASSIGN_OR_RETURN(const bool first, IsFirstChange(change.before, changed));
+      if (!first) {
+        return SqlStatus("21000", "MERGE command cannot affect row a second time")
+            .WithHint("Ensure that not more than one source row matches any one target row.");
       }
-      if (when->action != parser::MergeAction::kDelete) {
-        change.after = matched ? change.before : Row(table().columns.size());
-        SQL_RETURN_IF_ERROR(Assign(when->set, input, &change.after));
-        SQL_RETURN_IF_ERROR(Complete(&change.after));
-        SQL_RETURN_IF_ERROR(state_->Charge(MemoryOf(change.after)));
-      }
-      SQL_RETURN_IF_ERROR(Return(change.after, input));
-      changes.push_back(std::move(change));
-      input = Row();
     }
-    return writer_.Apply(changes);
+    if (when->action != parser::MergeAction::kDelete) {
+      change.after = matched ? change.before : Row(table().columns.size());
+      SQL_RETURN_IF_ERROR(Assign(when->set, input, &change.after));
+      SQL_RETURN_IF_ERROR(Complete(&change.after));
+    }
+    return change;
   }
 
   SqlResult<const planner::MergeWhen*> FirstThatApplies(bool matched, const Row& input) {

@@ -191,8 +191,9 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                             "the file changes."),
                       "");
   const InitialFlags initial = RegisterInitialFlags(registry);
-  auto temp = registry.String(Named("temp-dir", "Directory for rows that exceed work_mem."),
+  auto temp = registry.String(Named("temp-dir", "Directory for rows that exceed work_mem, and for large transactions."),
                               kDefaultTempDirectory);
+  auto memory = registry.Size(Named("memory-limit", "Memory budget; 0: the limit of the cgroup, or else half of the machine's memory."), 0, 0, int64_t{1} << 46);
   auto connections = registry.Int(Named("max-connections", "Sessions at once."), 100, 1, 100000);
   auto snapshot_age = registry.Time(
       Named("snapshot-age-max",
@@ -252,6 +253,8 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   }
   UseInitialDatabase(*initial.database, *initial.owner, *initial.password_file, &flags);
   flags.temp_directory = CheckedTempDirectory(*temp);
+  flags.memory_limit = static_cast<uint64_t>(*memory);
+  if (*memory != 0 && *memory < 64 << 20) Refuse("--memory-limit must be 0 or at least 64MiB");
   flags.connections_max = static_cast<size_t>(*connections);
   flags.snapshots.age_max = std::chrono::duration_cast<milliseconds>(*snapshot_age);
   flags.snapshots.versions_max = static_cast<uint64_t>(*snapshot_versions);

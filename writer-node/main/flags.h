@@ -29,6 +29,7 @@ struct Flags {
   std::optional<std::string> initial_owner_password;
   txn::TxnManager::SnapshotLimits snapshots;
   std::string temp_directory;
+  uint64_t memory_limit = 0;  // 0: from the cgroup or the machine
   size_t connections_max = 100;
   env::Duration drain_timeout{};
   bool chaos_enabled = false;

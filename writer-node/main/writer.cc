@@ -35,7 +35,6 @@ session::SessionOptions MakeSessionOptions(const Flags& flags) {
   options.writer_name = flags.storage.writer_name;
   options.software_version = kSoftwareVersion;
   options.connections_max = flags.connections_max;
-  options.temp_directory = flags.temp_directory;
   options.tls = flags.tls.clients;
   options.tls_required = flags.client_tls_required;
   return options;
@@ -51,6 +50,7 @@ Writer::Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network,
       network_(network),
       logger_(logger.Component("writer")),
       on_stopped_(std::move(on_stopped)),
+      memory_(flags.memory_limit, flags.temp_directory, loop.clock(), &metrics),
       storage_(loop, cluster, env::SystemRandom(), logger.Component("storage_client"), &metrics,
                flags.storage),
       reader_(&storage_),
@@ -64,6 +64,7 @@ Writer::Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network,
       sessions_(MakeServices(loop, txns_, catalog_, logger), metrics, MakeSessionOptions(flags)),
       fibers_(loop),
       password_(flags.superuser_password) {
+  txns_.set_workspace(memory_.workspace());
   storage_.SetOnFenced([on_fatal = std::move(on_fatal)] {
     on_fatal(Status(Code::kFenced, "this incarnation was fenced: the process must start again"));
   });

@@ -17,6 +17,7 @@
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/sweeper.h"
 #include "writer-node/main/flags.h"
+#include "writer-node/main/memory_budget.h"
 #include "writer-node/main/load_meter.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/storage_client/storage_client.h"
@@ -65,6 +66,7 @@ class Writer {
   env::Network& network_;
   obs::Logger logger_;
   const std::function<void()> on_stopped_;
+  MemoryBudget memory_;
   storage_client::StorageClient storage_;
   buffer_pool::PassThrough reader_;
   txn::TxnManager txns_;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 #include <utility>
 
 #include "writer-node/executor/row_store.h"
@@ -12,7 +11,7 @@ namespace borealis::session {
 // Says how many bytes of rows stay in memory, and where the others go.
 struct SpillPolicy {
   size_t memory_bytes = 0;
-  std::string directory = {};  // empty: all rows stay in memory
+  spill::Space space = {};
 };
 
 // A RowStore with its reader. Unlike those it can be moved, and costs nothing while it is empty.
@@ -35,7 +34,7 @@ class KeptRows {
 
  private:
   struct Rows {
-    explicit Rows(const SpillPolicy& policy) : store(policy.memory_bytes, policy.directory) {}
+    explicit Rows(const SpillPolicy& policy) : store(policy.memory_bytes, policy.space) {}
     executor::RowStore store;
     executor::RowStore::Reader reader{&store};
   };

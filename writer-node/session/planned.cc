@@ -18,6 +18,9 @@ namespace {
 
 constexpr int kCatalogTurnsMax = 10;
 constexpr size_t kAskedAheadBytesMax = 16u << 20;
+// A larger hash table would hold up the loop each time that it grows.
+constexpr size_t kWorkMemBytesMax = 32u << 20;
+constexpr size_t kStatementBytesMax = 1u << 30;  // of what cannot spill
 
 // Returns whether an outdated catalog could change the plan's answer. A sequence is only named, and
 // its privileges are checked as the plan runs.
@@ -112,8 +115,14 @@ sql::SqlStatus Session::CheckReadOnly(const planner::Plan& plan) const {
 }
 
 SpillPolicy Session::Spilling() const {
-  return {static_cast<size_t>(settings_.Int(SettingId::kWorkMem)) << 10,
-          manager_->options().temp_directory};
+  SpillPolicy policy;
+  policy.memory_bytes = static_cast<size_t>(settings_.Int(SettingId::kWorkMem)) << 10;
+  policy.space.workspace = services_.txns->workspace();
+  if (const int64_t limit = settings_.Int(SettingId::kTempFileLimit); limit >= 0) {
+    policy.space.quota = std::make_shared<spill::DiskQuota>();
+    policy.space.quota->limit = static_cast<uint64_t>(limit) << 10;
+  }
+  return policy;
 }
 
 executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snapshot,
@@ -128,8 +137,9 @@ executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snaps
   context.virtual_tables = &virtual_tables_;
   context.auto_commit = auto_commit;
   SpillPolicy policy = Spilling();
-  context.work_mem = policy.memory_bytes;
-  context.temp_directory = std::move(policy.directory);
+  context.work_mem = std::min(policy.memory_bytes, kWorkMemBytesMax);
+  context.memory_max = std::min(policy.space.workspace->memory_limit() / 4, kStatementBytesMax);
+  context.space = std::move(policy.space);
   context.extra_float_digits = static_cast<int>(settings_.Int(SettingId::kExtraFloatDigits));
   return context;
 }

@@ -32,7 +32,6 @@ struct SessionOptions {
   size_t connections_max = 100;
   env::Duration authentication_timeout = std::chrono::seconds(60);
   size_t plans_max = 2000;
-  std::string temp_directory = {};  // for rows beyond work_mem; empty: they stay in memory
   std::shared_ptr<const tls::Credentials> tls =
       {};                     // for clients; null: SSLRequest is answered 'N'
   bool tls_required = false;  // logins over plain connections are refused

@@ -41,6 +41,7 @@ enum class SettingId : uint8_t {
   kSessionAuthorization,
   kSsl,
   kStatementTimeout,
+  kTempFileLimit,
   kTimeZone,
   kTransactionDeferrable,
   kTransactionIsolation,

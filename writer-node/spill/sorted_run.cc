@@ -122,11 +122,15 @@ Result<SortedRun::BlockPtr> SortedRun::Load(size_t block) const {
   return cached_;
 }
 
+bool SortedRun::MayContain(ByteView key, uint64_t hash) const {
+  if (keys_ == 0 || key > last_key_ || key < FirstKey(index_.front())) return false;
+  const uint64_t bits = FilterBits(hash);
+  return (filter_[FilterWord(hash)] & bits) == bits;
+}
+
 Result<const SortedRun::Record*> SortedRun::Find(ByteView key, uint64_t hash) const {
   const Record* const none = nullptr;
-  if (keys_ == 0 || key > last_key_ || key < FirstKey(index_.front())) return none;
-  const uint64_t bits = FilterBits(hash);
-  if ((filter_[FilterWord(hash)] & bits) != bits) return none;
+  if (!MayContain(key, hash)) return none;
   ASSIGN_OR_RETURN(const BlockPtr block, Load(BlockOf(key)));
   const size_t at = LowerBound(*block, key);
   return at < block->records.size() && block->records[at].key == key ? &block->records[at] : none;

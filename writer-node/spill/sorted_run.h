@@ -44,7 +44,9 @@ class SortedRun {
   // Returns whether the run's keys reach into [start, end). An empty `end` is no bound.
   bool Overlaps(ByteView start, ByteView end) const;
 
-  // Returns the key's record, valid until the next call, or null. `hash` is Hash64(key).
+  // Returns false if the key is certainly not there. `hash` is Hash64(key).
+  bool MayContain(ByteView key, uint64_t hash) const;
+  // Returns the key's record, valid until the next call, or null.
   Result<const Record*> Find(ByteView key, uint64_t hash) const;
   // Returns the value of a record that is not erased. A long one is read into *buffer.
   Result<ByteView> ValueOf(const Record& record, Bytes* buffer) const;

@@ -78,6 +78,21 @@ TEST(SpillMapTest, SpillsEarlyWhenMemoryIsTight) {
   EXPECT_EQ(map.runs(), 1u);
 }
 
+TEST(WorkspaceTest, FailsLargeStatementsFirstAndOnlyAfterReleasing) {
+  size_t used = 1300;
+  size_t freed = 200;
+  Workspace workspace({"", 1600, [&] { return used; }, [&] { used -= std::exchange(freed, 0); }});
+  EXPECT_TRUE(workspace.CheckMemory(101).ok());
+  used = 1300;
+  EXPECT_TRUE(workspace.CheckMemory(100).ok());
+  EXPECT_FALSE(workspace.CheckMemory(101).ok());
+  used = 1401;
+  EXPECT_FALSE(workspace.CheckMemory(0).ok());
+  used = 1000;
+  EXPECT_TRUE(workspace.CheckAllocation(200).ok());
+  EXPECT_FALSE(workspace.CheckAllocation(201).ok());
+}
+
 TEST(RecordStackTest, ReturnsRecordsInReverseOrder) {
   Workspace workspace({.directory = ::testing::TempDir()});
   RecordStack stack({&workspace});

@@ -1,5 +1,6 @@
 #include "writer-node/spill/workspace.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/env/file.h"
@@ -24,6 +25,31 @@ Workspace::~Workspace() = default;
 Workspace* Workspace::InMemory() {
   static Workspace workspace{Options()};
   return &workspace;
+}
+
+Status Workspace::CheckMemory(size_t held) {
+  const size_t sixteenth = memory_limit() / 16;
+  return CheckBelow(sixteenth * (held > sixteenth ? 12 : 14));
+}
+
+Status Workspace::CheckAllocation(size_t bytes) {
+  const size_t threshold = memory_limit() / 16 * 12;
+  return CheckBelow(threshold - std::min(threshold, bytes));
+}
+
+Status Workspace::CheckBelow(size_t threshold) {
+  if (memory_used() <= threshold) return Status::Ok();
+  // Releasing takes milliseconds, so it is repeated only after some growth, or after a statement
+  // has failed and freed its memory.
+  if (options_.release_memory && memory_used() > used_after_release_ + memory_limit() / 64) {
+    options_.release_memory();
+    used_after_release_ = memory_used();
+    if (used_after_release_ <= threshold) return Status::Ok();
+  }
+  used_after_release_ = 0;
+  return ResourceExhausted("The writer uses " + std::to_string(memory_used() >> 20) +
+                           " MiB of its limit of " + std::to_string(memory_limit() >> 20) +
+                           " MiB.");
 }
 
 // The name is removed at once, so nothing is left after a crash. Another process that shares the

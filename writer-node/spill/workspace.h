@@ -1,6 +1,7 @@
 // A writer's memory budget, and the directory for what exceeds it (docs/design/memory.md).
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -24,6 +25,8 @@ class Workspace {
     size_t memory_limit = SIZE_MAX;
     // Returns the bytes that the process uses. It must be cheap. Unset: always 0.
     std::function<size_t()> memory_used = {};
+    // Returns freed memory to the operating system, so that memory_used falls. May be unset.
+    std::function<void()> release_memory = {};
     // Threads that write and close files. With none the caller does it.
     size_t io_threads = 0;
   };
@@ -47,19 +50,28 @@ class Workspace {
   }
   bool IsTight() const { return memory_used() > options_.memory_limit / 2; }
 
-  uint64_t file_bytes() const { return file_bytes_; }        // in the files that exist
+  // Returns kResourceExhausted if a statement that holds `held` bytes must end so that the process
+  // stays within its limit. Those that hold much end first.
+  Status CheckMemory(size_t held);
+  // Returns kResourceExhausted if there is no room for so many more bytes.
+  Status CheckAllocation(size_t bytes);
+
+  // Returns the size of the files that exist. Any thread.
+  uint64_t file_bytes() const { return file_bytes_.load(std::memory_order_relaxed); }
   uint64_t written_bytes() const { return written_bytes_; }  // since the start
 
  private:
   friend class TempFile;
   static constexpr size_t kNeverSpilledBytes = 512u << 10;
 
+  Status CheckBelow(size_t threshold);
   Result<std::unique_ptr<env::File>> CreateFile();
 
   const Options options_;
   std::unique_ptr<env::WorkerPool> io_;
   uint64_t files_created_ = 0;
-  uint64_t file_bytes_ = 0;
+  size_t used_after_release_ = 0;
+  std::atomic<uint64_t> file_bytes_ = 0;
   uint64_t written_bytes_ = 0;
 };
 

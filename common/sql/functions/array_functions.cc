@@ -182,7 +182,7 @@ SqlStatus ArrayFill(CallInfo& call, const Datum* a, size_t n, Datum* out) {
     }
   }
   SQL_ASSIGN_OR_RETURN(const size_t count, CheckDimensions(dimensions));
-  if (count * (a[0].memory_bytes() - sizeof(Datum)) > kResultBytesMax * 4) return TooLong();
+  if (count * (a[0].memory_bytes() - sizeof(Datum)) > ResultBytesMax() * 4 || count * sizeof(Datum) > ResultBytesMax()) return TooLong();
   return StoreArray(call, std::vector<Datum>(count, a[0]), std::move(dimensions), out);
 }
 
@@ -198,7 +198,7 @@ SqlStatus ArrayToString(CallInfo& call, const Datum* a, size_t n, Datum* out) {
     text += std::exchange(separator, a[1].string_value());
     if (each.is_null()) text += a[2].string_value();
     TextOutput(type, each, &text, io);
-    if (text.size() > kResultBytesMax) return TooLong();
+    if (text.size() > ResultBytesMax()) return TooLong();
   }
   *out = Datum::String(text);
   return {};

@@ -129,7 +129,7 @@ class StringFormatter {
     SQL_ASSIGN_OR_RETURN(const std::string item, Render(type, index));
     const size_t padding =
         std::max<int64_t>(std::abs(width) - static_cast<int64_t>(Utf8Length(item)), 0);
-    if (text_.size() + item.size() + padding > kResultBytesMax) return TooLong();
+    if (text_.size() + item.size() + padding > ResultBytesMax()) return TooLong();
     const size_t before = left_aligned || width < 0 ? 0 : padding;
     text_.append(before, ' ').append(item).append(padding - before, ' ');
     return {};

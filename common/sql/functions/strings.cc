@@ -115,7 +115,7 @@ SqlStatus StringTrim(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 SqlResult<std::string> Repeated(std::string_view text, int64_t count) {
   std::string result;
   if (text.empty() || count <= 0) return result;
-  if (static_cast<size_t>(count) > kResultBytesMax / text.size()) return TooLong();
+  if (static_cast<size_t>(count) > ResultBytesMax() / text.size()) return TooLong();
   const size_t size = text.size() * count;
   result.reserve(size);
   result = text;

@@ -30,7 +30,7 @@ inline SqlStatus RequireDeterministic(const Collation* collation, std::string_vi
 
 // Stores a text or bytea result. Fails with 54000 if it is too long.
 inline SqlStatus YieldText(std::string_view text, Datum* out) {
-  if (text.size() > kResultBytesMax) return TooLong();
+  if (text.size() > ResultBytesMax()) return TooLong();
   *out = Datum::String(text);
   return {};
 }
@@ -52,7 +52,7 @@ class ValueList {
  public:
   SqlStatus Add(Datum value) {
     bytes_ += value.memory_bytes();
-    if (bytes_ > kResultBytesMax) return TooLong();
+    if (bytes_ > ResultBytesMax()) return TooLong();
     values_.push_back(std::move(value));
     return {};
   }

@@ -1,0 +1,34 @@
+// The writer's one memory budget, as the process measures it (docs/design/memory.md).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "common/env/memory.h"
+#include "common/obs/metrics.h"
+#include "writer-node/spill/workspace.h"
+
+namespace borealis::writer_main {
+
+// Loop thread only, except construction and destruction. One in a process.
+class MemoryBudget {
+ public:
+  // A `limit` of 0 means the cgroup's limit, or else half of the machine's memory.
+  MemoryBudget(uint64_t limit, const std::string& temp_directory, const env::Clock& clock,
+               obs::Registry* metrics);
+  ~MemoryBudget();
+  MemoryBudget(const MemoryBudget&) = delete;
+  MemoryBudget& operator=(const MemoryBudget&) = delete;
+
+  spill::Workspace* workspace() { return &workspace_; }
+
+ private:
+  env::ResidentMemory resident_;
+  env::HeapTrimmer trimmer_;
+  spill::Workspace workspace_;
+  obs::Registry* const metrics_;
+  std::vector<uint64_t> callbacks_;
+};
+
+}  // namespace borealis::writer_main
