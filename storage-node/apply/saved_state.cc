@@ -6,6 +6,7 @@
 
 #include "common/base/checksum.h"
 #include "storage-node/apply/state_machine.h"
+#include "storage-node/certifier/retained_records.h"
 
 namespace borealis::apply {
 namespace {
@@ -24,6 +25,7 @@ enum Section : uint32_t {
   kVerdicts = 4,
   kLocks = 5,
   kLarge = 6,  // the last one that format 1 may have
+  kRetained = 13,
 };
 constexpr uint32_t kRequiredSections = 5;
 
@@ -77,6 +79,10 @@ Bytes StateMachine::Save() const {
   if (!large_.unused()) state.Add(kLarge, [&](Bytes* out) { large_.Save(out); });
   // Until the level rises, release 0.1 must be able to read the file.
   if (level_ == wire::kLevel1) return state.Finish(kFormatLevel1, index_);
+  state.Add(kRetained, [&](Bytes* out) {
+    certifier_.retained()->Save(out);
+    large_.SaveBlocks(out);
+  });
   return state.Finish(kFormatLevel2, index_);
 }
 
@@ -139,6 +145,12 @@ Status StateMachine::LoadSection(uint32_t tag, ByteView bytes) {
   if (tag == kVerdicts) return table_.Load(bytes);
   if (tag == kLocks) return locks_.Load(bytes);
   if (tag == kLarge) return large_.Load(bytes);
+  if (tag == kRetained && certifier_.retained() != nullptr) {
+    ByteReader in(bytes);
+    RETURN_IF_ERROR(certifier_.retained()->Load(&in));
+    RETURN_IF_ERROR(large_.LoadBlocks(&in));
+    return in.done() ? Status::Ok() : Corruption("saved state: the key blocks are damaged");
+  }
   if (tag == kWindow) {
     const Version version = loaded_version_;
     RETURN_IF_ERROR(WindowLog::Restore(bytes, &certifier_, window_.get()));

@@ -9,6 +9,7 @@
 #include "common/base/mutant.h"
 #include "common/wire/log_entry.h"
 #include "storage-node/apply/verdict_of.h"
+#include "storage-node/certifier/retained_records.h"
 
 namespace borealis::apply {
 namespace {
@@ -134,6 +135,10 @@ Status StateMachine::Dispatch(ByteView payload, StoredReader* stored, CertifiedE
       ASSIGN_OR_RETURN(const Version horizon, wire::DecodeHorizon(view.body));
       if (horizon > version()) return Corruption("horizon above the version");
       horizon_ = std::max(horizon_, horizon);
+      if (level_ >= wire::kLevel2) {
+        certifier_.retained()->SetHorizon(horizon_);
+        large_.CoarsenTo(horizon_);
+      }
       return Status::Ok();
     }
     case wire::EntryType::kVerdictWatermark: {
@@ -166,6 +171,10 @@ Status StateMachine::RaiseLevel(uint32_t level) {
                        ": start the version that the other members run");
   }
   level_ = std::max(level_, level);
+  if (level_ >= wire::kLevel2) {
+    certifier_.StartRetaining();
+    large_.UseKeyBlocks();
+  }
   return Status::Ok();
 }
 

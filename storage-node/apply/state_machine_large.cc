@@ -2,6 +2,8 @@
 //
 // Each request is first judged, then taken up. Only the first half is left out in a replay, which
 // has the verdicts; what follows from a verdict follows from it there as well.
+#include <algorithm>
+
 #include "storage-node/apply/state_machine.h"
 #include "storage-node/apply/verdict_of.h"
 
@@ -102,7 +104,9 @@ void StateMachine::AfterRequest(const wire::RequestView& view, const Verdict& ve
     lost.winner = txn;
     table_.Keep(lost);
   }
-  large_.DropTo(certifier_.floor());
+  // From level 2 on they are kept for as long as a transaction may have a base below them.
+  const Version floor = certifier_.floor();
+  large_.DropTo(level_ >= wire::kLevel2 ? std::min(floor, horizon_) : floor);
 }
 
 // In a replay: whether a request of this part can have got that verdict.

@@ -6,6 +6,7 @@
 #include "common/base/checksum.h"
 #include "common/base/mutant.h"
 #include "storage-node/certifier/modes.h"
+#include "storage-node/certifier/retained_records.h"
 
 namespace borealis::certifier {
 namespace {
@@ -36,6 +37,7 @@ constexpr size_t kFoldsAhead = 16;
 Certifier::Certifier(const Options& options)
     : window_keys_max_(std::max<uint64_t>(options.window_keys_max, 1)),
       bucket_mask_((uint64_t{1} << options.bucket_bits) - 1),
+      retained_keys_max_(options.retained_keys_max),
       buckets_(uint64_t{1} << options.bucket_bits) {
   BOREALIS_CHECK(options.bucket_bits <= 28);
 }
@@ -126,6 +128,9 @@ bool Certifier::CheckPoint(const Access& access, uint64_t hash, Decision* decisi
     return true;
   }
   if (access.base_version >= floor_ || MutantIs(Mutant::kFloorPasses)) return false;
+  if (retained_ != nullptr && retained_->RulesOut(access.key.substr(0, kIndexPrefixBytes), hash, mask, access.base_version)) {
+    return false;
+  }
   const Version folded =
       Newest(buckets_[hash & bucket_mask_], mask, access.base_version, &decision->mode);
   decision->below_floor = static_cast<bool>(folded);
@@ -172,6 +177,9 @@ void Certifier::RecordAll(TxnId txn, std::span<const Access> accesses) {
     const Access& access = accesses[i];
     if (!IsRecorded(access)) continue;
     points_.Record(hashes_[i], RecordedModes(access), version_.value());
+    if (retained_ != nullptr) {
+      retained_->NoteRecorded(access.key.substr(0, kIndexPrefixBytes), RecordedModes(access), version_);
+    }
     if (Modifies(access)) {
       Index& index = IndexOf(access.key);
       index.keys.Append(access.key.substr(index.prefix.size()), version_);
@@ -248,6 +256,18 @@ void Certifier::SetWindowKeysMax(uint64_t keys) {
   MoveFloor();
 }
 
+void Certifier::StartRetaining() {
+  if (retained_ == nullptr) retained_ = std::make_unique<RetainedRecords>(version_, retained_keys_max_);
+}
+
+void Certifier::Fold(uint64_t hash) {
+  ModeVersions folded{};
+  points_.Fold(hash, floor_.value(), &folded);
+  ModeVersions& bucket = buckets_[hash & bucket_mask_];
+  for (size_t slot = 0; slot < kModes; ++slot) bucket[slot] = std::max(bucket[slot], folded[slot]);
+  if (retained_ != nullptr) retained_->NoteFolded(hash, folded, floor_);
+}
+
 void Certifier::MoveFloor() {
   // The rule looks at accepted requests alone. One that is larger than the whole window leaves it
   // at once; it is then found in the buckets.
@@ -259,7 +279,7 @@ void Certifier::MoveFloor() {
       const uint64_t hash = recorded_.front();
       recorded_.pop_front();
       PrefetchFolds();
-      points_.Fold(hash, floor_.value(), &buckets_[hash & bucket_mask_]);
+      Fold(hash);
     }
     window_keys_ -= oldest.cost;
     cost_since_sweep_ += oldest.cost;
@@ -286,7 +306,7 @@ size_t Certifier::memory_bytes() const {
   size_t sum = points_.memory_bytes() + buckets_.size() * sizeof(ModeVersions) +
                accepted_.memory_bytes() + recorded_.memory_bytes();
   for (const auto& [prefix, index] : indexes_) sum += sizeof(Index) + index->keys.memory_bytes();
-  return sum;
+  return sum + (retained_ == nullptr ? 0 : retained_->memory_bytes());
 }
 
 void VerdictHash::Add(LogIndex index, uint8_t verdict, Version version) {

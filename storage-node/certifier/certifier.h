@@ -29,6 +29,8 @@
 
 namespace borealis::certifier {
 
+class RetainedRecords;
+
 enum class Shape : uint8_t { kPoint = 0, kRange = 1 };
 
 // Values are those of the commit request's format (docs/formats/log-entries.md).
@@ -89,6 +91,8 @@ struct Options {
   uint64_t window_keys_max = 1 << 20;
   // log2 of the number of buckets that records leaving the window fold into. Equal on all members.
   uint32_t bucket_bits = 20;
+  // Bounds the records that are retained below the floor (RetainedRecords). Equal on all members.
+  uint64_t retained_keys_max = 1'500'000;
 };
 
 // Length of a key's index prefix: keyspace u8, table u32 BE, index u32 BE.
@@ -123,6 +127,12 @@ class Certifier {
 
   // Changes the window's size from here on (a Limits entry). Values below 1 count as 1.
   void SetWindowKeysMax(uint64_t keys);
+
+  // From here on retains records that leave the window above the horizon. Level 2; idempotent.
+  void StartRetaining();
+  // Null before StartRetaining().
+  RetainedRecords* retained() { return retained_.get(); }
+  const RetainedRecords* retained() const { return retained_.get(); }
 
   // Appends what is remembered beside the window: floor, window's size, buckets, indexes
   // (docs/formats/state.md, "Tables"). Equal states give equal bytes.
@@ -183,10 +193,12 @@ class Certifier {
   // after its base version.
   bool MeetsForgotten(const Access& access) const;
   void MoveFloor();
+  void Fold(uint64_t hash);
   void PrefetchFolds() const;
 
   uint64_t window_keys_max_;
   const uint64_t bucket_mask_;
+  const uint64_t retained_keys_max_;
   Version version_;
   Version floor_;
   uint64_t window_keys_ = 0;
@@ -195,6 +207,7 @@ class Certifier {
   Fifo<Accepted> accepted_;  // of versions floor_+1 .. version_
   Fifo<uint64_t> recorded_;  // hashes, in the order of accepted_
   std::vector<ModeVersions> buckets_;
+  std::unique_ptr<RetainedRecords> retained_;
   std::map<Bytes, std::unique_ptr<Index>, std::less<>> indexes_;
   std::unordered_map<Prefix, Index*, PrefixHash> index_by_prefix_;  // never iterated
   std::array<Recent, 64> recent_indexes_;

@@ -32,6 +32,49 @@ Mode Strongest(uint8_t modes) {
 
 }  // namespace
 
+KeySet::Key LargeTxns::Large::Find(const Access& access, uint64_t hash) const {
+  KeySet::Key found = blocks == nullptr ? KeySet::Key() : blocks->Find(access.key, hash);
+  if (const KeySet::Key* key = keys.Find(hash)) {
+    found.access_index = key->access_index;
+    found.modes |= key->modes;
+  }
+  return found;
+}
+
+// Few keys of each transaction stay in a KeySet, so lower limits serve as many transactions.
+void LargeTxns::UseKeyBlocks() {
+  uses_blocks_ = true;
+  limits_.open_keys_max = std::min<uint64_t>(limits_.open_keys_max, 1 << 23);
+  limits_.committed_keys_max = std::min<uint64_t>(limits_.committed_keys_max, 1 << 20);
+}
+
+void LargeTxns::CoarsenTo(Version horizon) {
+  for (Large* large : with_blocks_) {
+    if (large->version <= horizon) large->blocks->Coarsen();
+  }
+}
+
+// Committed ones go first, from the oldest on: they matter only to older transactions.
+void LargeTxns::LimitBlocks() {
+  std::vector<KeyBlocks*> all;
+  all.reserve(with_blocks_.size() + open_.size());
+  for (const Large* large : with_blocks_) all.push_back(large->blocks.get());
+  const auto committed = static_cast<std::ptrdiff_t>(all.size());
+  for (const auto& [id, large] : open_) {
+    if (large->blocks != nullptr) all.push_back(large->blocks.get());
+  }
+  uint64_t bytes = 0;
+  for (const KeyBlocks* blocks : all) bytes += blocks->exact_bytes();
+  if (bytes <= limits_.block_bytes_max) return;
+  std::stable_sort(all.begin() + committed, all.end(), [](const KeyBlocks* a, const KeyBlocks* b) {
+    return a->exact_bytes() > b->exact_bytes();
+  });
+  for (auto it = all.begin(); bytes > limits_.block_bytes_max; ++it) {
+    bytes -= (*it)->exact_bytes();
+    (*it)->Coarsen();
+  }
+}
+
 std::optional<uint64_t> LargeTxns::Staged(TxnId txn) const {
   const auto it = open_.find(txn);
   return it == open_.end() ? std::nullopt : std::optional(it->second->accesses);
@@ -58,9 +101,17 @@ bool LargeTxns::LosesToCommitted(const Access& access, Decision* decision) {
   const Version base = access.base_version;
   if (mask == 0 || committed_.empty() || committed_.back()->version <= base) return false;
   Mode mode = Mode::kModification;
-  const Version newest = access.shape == Shape::kPoint
-                             ? recent_.NewestOn(Hash64(access.key), mask, base, &mode)
-                             : recent_.NewestIn(access.key, access.end, base);
+  const bool point = access.shape == Shape::kPoint;
+  const uint64_t hash = point ? Hash64(access.key) : 0;
+  Version newest = point ? recent_.NewestOn(hash, mask, base, &mode)
+                         : recent_.NewestIn(access.key, access.end, base);
+  for (auto it = with_blocks_.rbegin();
+       point && it != with_blocks_.rend() && (*it)->version > std::max(base, newest); ++it) {
+    const uint8_t modes = (*it)->blocks->Find(access.key, hash).modes & mask;
+    if (modes == 0) continue;
+    newest = (*it)->version;
+    mode = Strongest(modes);
+  }
   if (!newest) return false;
   const auto winner =
       std::partition_point(committed_.begin(), committed_.end(),
@@ -94,10 +145,10 @@ Decision LargeTxns::CheckOpen(TxnId txn, std::span<const Access> accesses) const
   for (size_t i = 0; i < accesses.size() && (open_.size() > 1 || !open_.contains(txn)); ++i) {
     const uint64_t hash = Hash64(accesses[i].key);
     for (const auto& [id, large] : open_) {
-      const KeySet::Key* key = id == txn ? nullptr : large->keys.Find(hash);
-      if (key == nullptr || !Collides(accesses[i], key->modes)) continue;
+      const uint8_t modes = id == txn ? 0 : large->Find(accesses[i], hash).modes;
+      if (!Collides(accesses[i], modes)) continue;
       decision.access_index = static_cast<uint32_t>(i);
-      decision.mode = Strongest(key->modes);
+      decision.mode = Strongest(modes);
       decision.winner = id;
       return decision;
     }
@@ -117,12 +168,22 @@ LargeRecord LargeTxns::Stage(TxnId txn, std::span<const Access> accesses) {
   const uint64_t before = large->cost();
   for (const Access& access : accesses) {
     BOREALIS_CHECK(IsRecorded(access));
-    large->keys.Add(
-        {Hash64(access.key), static_cast<uint32_t>(large->accesses++), RecordedModes(access)});
+    AddKey(access, large.get());
     Touch(access, large.get());
   }
   open_keys_ += large->cost() - before;
+  if (large->blocks != nullptr) LimitBlocks();
   return large->record;
+}
+
+void LargeTxns::AddKey(const Access& access, Large* large) const {
+  const KeySet::Key key{Hash64(access.key), static_cast<uint32_t>(large->accesses++),
+                        RecordedModes(access)};
+  if (uses_blocks_ && large->keys.size() >= limits_.keys_before_blocks) {
+    if (large->blocks == nullptr) large->blocks = std::make_unique<KeyBlocks>();
+    if (large->blocks->Add(access.key, key)) return;
+  }
+  large->keys.Add(key);
 }
 
 void LargeTxns::Touch(const Access& access, Large* large) {
@@ -146,10 +207,10 @@ std::vector<LargeTxns::Doomed> LargeTxns::Doom(TxnId winner, std::span<const Acc
     const uint64_t hash = Hash64(access.key);
     for (auto it = open_.begin(); it != open_.end();) {
       const auto current = it++;
-      const KeySet::Key* key =
-          current->first == winner ? nullptr : current->second->keys.Find(hash);
-      if (key == nullptr || !Collides(access, key->modes)) continue;
-      out.push_back({current->first, current->second->record, key->access_index, access.kind});
+      if (current->first == winner) continue;
+      const KeySet::Key key = current->second->Find(access, hash);
+      if (!Collides(access, key.modes)) continue;
+      out.push_back({current->first, current->second->record, key.access_index, access.kind});
       Abort(current->first);
     }
   }
@@ -171,6 +232,7 @@ LargeRecord LargeTxns::Commit(TxnId txn, Version version) {
 void LargeTxns::AddCommitted(std::unique_ptr<Large> large) {
   committed_keys_ += large->cost();
   recent_.Add(large->version, large->keys, large->indexes);
+  if (large->blocks != nullptr) with_blocks_.push_back(large.get());
   committed_.push_back(std::move(large));
 }
 
@@ -203,6 +265,7 @@ void LargeTxns::ForgetOldest() {
   newest_by_index_ = oldest.version;
   committed_keys_ -= oldest.cost();
   recent_.Drop(oldest.version, oldest.keys, oldest.indexes);
+  if (oldest.blocks != nullptr) with_blocks_.pop_front();
   committed_.pop_front();
 }
 

@@ -18,6 +18,7 @@
 #include "common/base/large_record.h"
 #include "storage-node/certifier/certifier.h"
 #include "storage-node/certifier/committed_keys.h"
+#include "storage-node/certifier/key_blocks.h"
 #include "storage-node/certifier/key_set.h"
 
 namespace borealis::certifier {
@@ -32,9 +33,19 @@ class LargeTxns {
     uint64_t committed_keys_max = 1 << 23;
     // Committed ones with at most so many keys are found together. It changes no decision.
     uint64_t few_keys = 4096;
+    // After UseKeyBlocks(): the keys of a transaction beyond the first so many go into KeyBlocks.
+    // When those of all transactions take more than so many bytes, some become coarse.
+    uint64_t keys_before_blocks = 4096;
+    uint64_t block_bytes_max = 80 << 20;
   };
   LargeTxns() : LargeTxns(Limits()) {}
   explicit LargeTxns(const Limits& limits) : limits_(limits), recent_(limits.few_keys) {}
+
+  // From here on bounds the memory of the keys, whatever their number. Level 2; idempotent.
+  void UseKeyBlocks();
+  // No transaction that is expected to commit has a base below `horizon`: the key blocks of those
+  // that committed up to it become coarse.
+  void CoarsenTo(Version horizon);
 
   // How many accesses an open transaction has staged; none if it is not open.
   std::optional<uint64_t> Staged(TxnId txn) const;
@@ -78,6 +89,9 @@ class LargeTxns {
   void Save(Bytes* out) const;
   // Into a fresh object. kCorruption.
   Status Load(ByteView bytes);
+  // The same for the key blocks. LoadBlocks() follows Load().
+  void SaveBlocks(Bytes* out) const;
+  Status LoadBlocks(ByteReader* in);
 
  private:
   using Touched = CommittedKeys::Touched;
@@ -87,12 +101,17 @@ class LargeTxns {
     Version version;  // none while it is open
     uint64_t accesses = 0;
     KeySet keys;
+    std::unique_ptr<KeyBlocks> blocks;  // more keys; null while there are none
     CommittedKeys::Indexes indexes;
     uint64_t whole_bytes = 0;  // of the keys in `indexes`
     uint64_t cost() const { return keys.size() + whole_bytes / 16; }
+    // Returns what it has recorded on the access's key; no modes for nothing.
+    KeySet::Key Find(const Access& access, uint64_t hash) const;
   };
   bool LosesToCommitted(const Access& access, Decision* decision);
   bool LosesByIndex(const Access& access, Decision* decision) const;
+  void AddKey(const Access& access, Large* large) const;
+  void LimitBlocks();
   static void Touch(const Access& access, Large* large);
   void AddCommitted(std::unique_ptr<Large> large);
   void ForgetOldest();
@@ -100,12 +119,14 @@ class LargeTxns {
   static Status LoadOne(ByteReader* in, Large* large);
 
   Limits limits_;
+  bool uses_blocks_ = false;
   LargeRecord next_{1};
   std::map<TxnId, std::unique_ptr<Large>> open_;
   uint64_t open_keys_ = 0;                        // the sum of their costs
   std::deque<std::unique_ptr<Large>> committed_;  // ascending by version
   uint64_t committed_keys_ = 0;                   // the sum of their costs
   CommittedKeys recent_;                          // of committed_
+  std::deque<Large*> with_blocks_;  // of committed_, ascending
   // Of those that are not remembered any more: the newest version that recorded something there.
   std::map<Bytes, Version, std::less<>> by_index_;
   Version newest_by_index_;

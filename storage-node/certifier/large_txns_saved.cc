@@ -109,4 +109,32 @@ Status LargeTxns::Load(ByteView bytes) {
   return in.done() && next_ ? Status::Ok() : Damaged();
 }
 
+void LargeTxns::SaveBlocks(Bytes* out) const {
+  const auto save = [out](const Large& large) {
+    PutU8(out, large.blocks != nullptr ? 1 : 0);
+    if (large.blocks != nullptr) large.blocks->Save(out);
+  };
+  // One allocation: growing by doubling would hold three times the bytes at its peak.
+  uint64_t bytes = out->size() + (1u << 20);
+  for (const Large* large : with_blocks_) bytes += large->blocks->exact_bytes();
+  for (const auto& [txn, large] : open_) bytes += large->blocks ? large->blocks->exact_bytes() : 0;
+  out->reserve(bytes);
+  for (const auto& large : committed_) save(*large);
+  for (const auto& [txn, large] : open_) save(*large);
+}
+
+Status LargeTxns::LoadBlocks(ByteReader* in) {
+  const auto load = [in](Large* large) {
+    if (in->U8() == 0) return in->ok() ? Status::Ok() : Damaged();
+    large->blocks = std::make_unique<KeyBlocks>();
+    return large->blocks->Load(in);
+  };
+  for (const auto& large : committed_) {
+    RETURN_IF_ERROR(load(large.get()));
+    if (large->blocks != nullptr) with_blocks_.push_back(large.get());
+  }
+  for (const auto& [txn, large] : open_) RETURN_IF_ERROR(load(large.get()));
+  return Status::Ok();
+}
+
 }  // namespace borealis::certifier

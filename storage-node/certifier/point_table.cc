@@ -133,6 +133,16 @@ void PointTable::Erase(size_t hole) {
   --size_;
 }
 
+std::vector<uint64_t> PointTable::SortedHashes() const {
+  std::vector<uint64_t> hashes;
+  hashes.reserve(size_);
+  for (size_t i = 0; i <= mask_; ++i) {
+    if (At(i).content != 0) hashes.push_back(At(i).hash);
+  }
+  std::sort(hashes.begin(), hashes.end());
+  return hashes;
+}
+
 void PointTable::Grow() {
   std::vector<Line> old(lines_.size() * 2);
   old.swap(lines_);

@@ -49,6 +49,8 @@ class PointTable {
     if (IsMixed(content)) __builtin_prefetch(&mixed_[content >> 1], 1);
   }
 
+  // Returns the hashes that have an entry, in ascending order.
+  std::vector<uint64_t> SortedHashes() const;
   size_t size() const { return size_; }
   size_t mixed() const { return mixed_.size() - free_.size(); }  // entries with several versions
   size_t memory_bytes() const {

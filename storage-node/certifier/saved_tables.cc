@@ -2,6 +2,7 @@
 // (docs/formats/state.md, "Tables"). The window itself is saved as the list of its requests, and
 // comes back by Record.
 #include "storage-node/certifier/certifier.h"
+#include "storage-node/certifier/retained_records.h"
 
 namespace borealis::certifier {
 
@@ -51,6 +52,7 @@ Status Certifier::RestoreTables(ByteView bytes) {
     return Unsupported("saved state: " + std::to_string(buckets) +
                        " buckets; this program works with " + std::to_string(buckets_.size()));
   }
+  if (retained_ != nullptr) retained_ = std::make_unique<RetainedRecords>(floor_, retained_keys_max_);
   uint64_t next = 0;
   for (uint64_t n = in.U64(); n > 0; --n) {
     const uint32_t i = in.U32();

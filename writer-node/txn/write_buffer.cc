@@ -47,6 +47,7 @@ void WriteBuffer::Serialize(const KeyAccess& access, Bytes* out) {
     (*out)[kinds_at] = static_cast<char>((*out)[kinds_at] | (1 << i));
     const bool pending = access.base[i] == KeyAccess::kPendingBase;
     has_pending_ |= pending;
+    if (!pending) oldest_base_ = std::min(oldest_base_, access.base[i]);
     PutVarint(out, pending ? resolved_.size() * 2 + 1 : access.base[i] * 2);
   }
   out->append(access.value);
@@ -116,7 +117,9 @@ void WriteBuffer::Amend(ByteView key, const Edit& edit) {
 }
 
 void WriteBuffer::ResolvePending(Version base) {
-  if (std::exchange(has_pending_, false)) resolved_.push_back(base.value());
+  if (!std::exchange(has_pending_, false)) return;
+  resolved_.push_back(base.value());
+  oldest_base_ = std::min(oldest_base_, base.value());
 }
 
 Status WriteBuffer::Spill() {

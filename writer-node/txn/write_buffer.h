@@ -75,6 +75,8 @@ class WriteBuffer {
   const Status& status() const { return status_; }
   bool has_writes() const { return written_keys_ > 0; }
   bool needs_certification() const { return certified_keys_ > 0; }
+  // Returns the oldest base that any access has had, or KeyAccess::kNoBase.
+  uint64_t oldest_base() const { return oldest_base_; }
   // Returns about the size of the accesses in a commit request.
   size_t bytes() const { return bytes_; }
   // Returns the same for the overwritten values in the undo log.
@@ -116,6 +118,7 @@ class WriteBuffer {
   // A pending base is stored as the position in this list that its version will get.
   std::vector<uint64_t> resolved_;
   bool has_pending_ = false;
+  uint64_t oldest_base_ = KeyAccess::kNoBase;
   size_t written_keys_ = 0;
   size_t certified_keys_ = 0;
   size_t bytes_ = 0;
