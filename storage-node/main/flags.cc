@@ -1,9 +1,11 @@
 #include "storage-node/main/flags.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 
 #include "common/config/config.h"
+#include "common/env/memory.h"
 #include "common/env/net.h"
 #include "common/tls/flags.h"
 
@@ -77,6 +79,14 @@ std::vector<std::string> SplitList(const std::string& text) {
     start = comma + 1;
   }
   return parts;
+}
+
+// Returns the flag's value if it was given, and else a share of the memory limit, if there is one.
+// The shares leave room for the certifier's second copy during a save (docs/design/memory.md).
+uint64_t SizeByLimit(const config::Param<int64_t>& flag, uint64_t limit, uint64_t divisor,
+                     uint64_t most) {
+  if (limit == 0 || flag.parameter().source != "default") return static_cast<uint64_t>(*flag);
+  return std::min(limit / divisor, most);
 }
 
 // The certificate must be this member's: a wrong one would be refused by every peer.
@@ -178,6 +188,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                              1 << 20, int64_t{1} << 40);
   auto buffer = registry.Size(Named("write-buffer", "Memtable of the store, at most."), 32 << 20,
                               1 << 20, int64_t{1} << 33);
+  auto memory = registry.Size(Named("memory-limit", "Memory from which block-cache, write-buffer and window-keys are sized unless they are given; 0: the limit of the cgroup."), 0, 0, int64_t{1} << 46);
   auto log_bytes = registry.Size(Named("log-bytes-max", "What the log may take on disk."),
                                  512 << 20, 1 << 20, int64_t{1} << 40);
   auto snapshot_rate = registry.Size(
@@ -221,11 +232,13 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   options.election_ticks = static_cast<int>(*election);
   options.heartbeat_ticks = static_cast<int>(*heartbeat);
   options.inflight_appends = static_cast<int>(*inflight);
-  options.window_keys = static_cast<uint64_t>(*window);
+  if (*memory != 0 && *memory < 512 << 20) Refuse("--memory-limit must be 0 or at least 512MiB");
+  const uint64_t limit = *memory != 0 ? static_cast<uint64_t>(*memory) : env::CgroupMemoryLimit().value_or(0);
+  options.window_keys = SizeByLimit(window, limit, 2048, 1 << 20);
   options.horizon_interval = *horizon;
   options.promise_silence_max = *silence;
-  options.block_cache_bytes = static_cast<size_t>(*cache);
-  options.write_buffer_bytes = static_cast<size_t>(*buffer);
+  options.block_cache_bytes = SizeByLimit(cache, limit, 16, UINT64_MAX);
+  options.write_buffer_bytes = SizeByLimit(buffer, limit, 64, 32 << 20);
   options.log_bytes_max = static_cast<uint64_t>(*log_bytes);
   options.snapshot_bytes_per_second = static_cast<uint64_t>(*snapshot_rate);
   flags.zone = *zone;

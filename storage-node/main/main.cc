@@ -11,6 +11,7 @@
 #include <mutex>
 
 #include "common/env/direct_file.h"
+#include "common/env/memory.h"
 #include "common/env/process.h"
 #include "common/env/thread.h"
 #include "common/fault/injector.h"
@@ -280,6 +281,7 @@ int main(int argc, char** argv) {
   using namespace borealis;
   env::PrepareProcess();
   const storage_main::Flags flags = storage_main::ParseFlagsOrExit(argc, argv);
+  const env::HeapTrimmer heap_trimmer;
   obs::LogSink sink;
   sink.SetLevel(*obs::ParseLevel(flags.log_level));
   storage_main::PlantBug(obs::Logger(&sink, "storage"));
