@@ -6,6 +6,7 @@
 // position.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,6 +38,8 @@ struct BindOptions {
   Variables* variables = nullptr;
   // Replaces calls of simple SQL functions by their bodies. Not for what is printed or stored.
   bool inline_functions = false;
+  // Called for each expression. It may yield, and its error ends the binding. May be empty.
+  std::function<sql::SqlStatus()> check_cancel = {};
 };
 
 // SELECT, VALUES, INSERT, UPDATE, DELETE, MERGE. Parameters that nothing gives a type get text.

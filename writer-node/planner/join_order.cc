@@ -171,6 +171,7 @@ class JoinOrderSearch {
   }
 
   Estimate EstimateLeaf(const JoinLeaf& leaf) {
+    planner_.CheckCancel();
     if (leaf.table() != nullptr) return EstimateTable(planner_, *leaf.table(), leaf.own);
     if (leaf.kind != JoinKind::kInner) return EstimateProduct(planner_, leaf.With({}));
     Estimate out = EstimateSource(planner_, *leaf.items[0]);
@@ -227,6 +228,7 @@ class JoinOrderSearch {
 
   JoinStep Step(size_t index, const Estimate& left, const std::set<int>& have,
                 const std::vector<Conjunct*>& pending) {
+    planner_.CheckCancel();
     const JoinLeaf& leaf = graph_.leaves[index];
     const Estimate& right = alone_[index];
     JoinStep step{index, JoinMethod::kScan, leaf.on, {}};

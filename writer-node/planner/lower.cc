@@ -53,6 +53,7 @@ uint32_t Planner::PlanSubquery(uint32_t subquery, const std::vector<int>& ids) {
 }
 
 ExprPtr Planner::Lower(const sql::Expr& expr, const std::vector<int>& ids) {
+  CheckCancel();
   ExprPtr out = sql::Clone(expr);
   sql::Rewrite(&out, [&](ExprPtr* e) {
     if ((*e)->kind == sql::ExprKind::kColumn) {

@@ -18,6 +18,8 @@ struct TableStats {
 struct PlannerOptions {
   // Null: the default for every table.
   std::function<TableStats(const catalog::TableDescriptor&)> stats;
+  // Called for each step of the work. It may yield, and its error ends the planning. May be empty.
+  std::function<sql::SqlStatus()> check_cancel = {};
 };
 
 // Errors: 0A000, 54001.

@@ -79,6 +79,10 @@ class Planner {
  public:
   Planner(binder::Statement* statement, const PlannerOptions& options);
   std::shared_ptr<Plan> Run();
+  void CheckCancel() const {
+    if (!options_.check_cancel) return;
+    if (sql::SqlStatus status = options_.check_cancel(); !status.ok()) throw PlanFailure{std::move(status)};
+  }
 
   // lower.cc
   ExprPtr Lower(const sql::Expr& expr, const std::vector<int>& ids);

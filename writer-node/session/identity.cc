@@ -82,6 +82,7 @@ const PlanScope& Session::ScopeFor(const catalog::CatalogSnapshot& snapshot) {
   scope_catalog_ = snapshot.number();
   scope_path_ = path;
   scope_ = {database_oid_, current_role(), {}, ""};
+  scope_.requester = {this, services_.txns->workspace()};
   const std::string& temporary = TemporarySchemaName(*this);
   if (snapshot.FindSchema(temporary) != nullptr) scope_.temp_schema = temporary;
   const catalog::RoleAccess access(snapshot, scope_.role);

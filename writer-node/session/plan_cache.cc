@@ -4,6 +4,7 @@
 
 #include "writer-node/binder/binder.h"
 #include "writer-node/planner/planner.h"
+#include "writer-node/session/long_text.h"
 
 namespace borealis::session {
 namespace {
@@ -47,6 +48,21 @@ bool TypesStand(const planner::Plan& plan, const catalog::CatalogSnapshot& catal
 
 }  // namespace
 
+namespace {
+
+// An ordinary statement has too few steps to reach the session, so it is planned without a yield.
+std::function<sql::SqlStatus()> CancelCheckFor(const PlanScope& scope, uint32_t steps_per_check) {
+  if (scope.requester.session == nullptr) return {};
+  return [session = scope.requester.session, steps_per_check, steps = 0u]() mutable {
+    return ++steps % steps_per_check == 0 ? session->CheckCancel() : sql::SqlStatus();
+  };
+}
+
+constexpr uint32_t kBindStepsPerCheck = 128;
+constexpr uint32_t kPlanStepsPerCheck = 32;
+
+}  // namespace
+
 binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const PlanScope& scope,
                                     std::string_view text) {
   binder::BindOptions options;
@@ -55,6 +71,7 @@ binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const P
   options.role = scope.role;
   options.temp_schema = scope.temp_schema;
   options.text = text;
+  options.check_cancel = CancelCheckFor(scope, kBindStepsPerCheck);
   return options;
 }
 
@@ -137,10 +154,13 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
   binder::BindOptions options = MakeBindOptions(catalog, scope, query->text);
   options.param_types = query->given_types;
   SQL_ASSIGN_OR_RETURN(auto bound, binder::Bind(*query->statement, options));
-  SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound)));
+  planner::PlannerOptions planning;
+  planning.check_cancel = CancelCheckFor(scope, kPlanStepsPerCheck);
+  SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound), planning));
   query->plan = plan;
   query->planned_for = catalog->number();
   query->planned_scope = scope;
+  query->planned_scope.requester = {};  // the query outlives the session
   query->planned_statistics = StatisticsOf(*plan, *catalog);
   return plan;
 }
@@ -197,7 +217,7 @@ void PlanCache::Add(const QueryPtr& query, const PlanScope& scope) {
 sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vector<uint32_t>& types,
                                           const PlanScope& scope) {
   if (QueryPtr known = Find(text, types, scope)) return known;
-  SQL_ASSIGN_OR_RETURN(auto statements, parser::Parse(text));
+  SQL_ASSIGN_OR_RETURN(auto statements, ParseWithinBudget(text, scope.requester.workspace));
   if (statements.size() > 1) {
     return sql::SqlStatus("42601", "cannot insert multiple commands into a prepared statement");
   }

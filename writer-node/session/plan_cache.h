@@ -16,10 +16,12 @@
 #include <vector>
 
 #include "common/sql/error.h"
+#include "common/sql/session_context.h"
 #include "writer-node/binder/binder.h"
 #include "writer-node/catalog/snapshot.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/planner/plan.h"
+#include "writer-node/spill/workspace.h"
 
 namespace borealis::session {
 
@@ -35,12 +37,20 @@ class SharedText {
   std::shared_ptr<const std::string> text_;
 };
 
+// Who waits for a statement to be parsed and planned. It has no effect on the plan.
+struct PlanRequester {
+  sql::SessionContext* session = nullptr;  // may cancel the work
+  spill::Workspace* workspace = spill::Workspace::InMemory();
+  friend bool operator==(const PlanRequester&, const PlanRequester&) { return true; }
+};
+
 // What the names in a statement mean depends on this, beside the catalog.
 struct PlanScope {
   catalog::Oid database = catalog::kDefaultDatabaseOid;
   catalog::Oid role = catalog::kBootstrapRoleOid;
   std::vector<std::string> search_path = {"public"};  // the schemas that the role may use
   std::string temp_schema = {};                       // empty: the session has none
+  PlanRequester requester = {};
   friend bool operator==(const PlanScope&, const PlanScope&) = default;
 };
 binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const PlanScope& scope,

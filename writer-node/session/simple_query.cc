@@ -1,6 +1,7 @@
 // The simple protocol: a string of statements. Several of them are one transaction unless they say
 // otherwise, as in PostgreSQL: the first error ends the string and takes back what it did.
 #include "writer-node/session/client_text.h"
+#include "writer-node/session/long_text.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -28,7 +29,7 @@ void Session::SimpleQuery(std::string_view borrowed) {
     RunSimpleStatement(&cached, /*last=*/true);
     return;
   }
-  auto statements = parser::Parse(text);
+  auto statements = ParseWithinBudget(text, services_.txns->workspace());
   if (!statements.ok()) return FailStatement(statements.status());
   if (statements->empty()) return connection_.out().EmptyQueryResponse();
   several_statements_ = statements->size() > 1;

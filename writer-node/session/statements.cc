@@ -39,6 +39,8 @@ void Session::BeginStatement() {
 
 void Session::EndStatement() {
   running_ = false;
+  // The next simple query may be planned before it begins.
+  if (cancel_ != CancelReason::kTerminate) cancel_ = CancelReason::kNone;
   written_tables_.clear();
   block_.EndStatement();
   state_changed_ = services_.loop->clock().Wall();
@@ -54,6 +56,9 @@ void Session::EndStatement() {
 // Long computations call this. Timers and cancel requests run only if they let the loop turn.
 sql::SqlStatus Session::CheckCancel() {
   executor::GiveWay();
+  if (const Status room = services_.txns->workspace()->CheckMemory(0); !room.ok()) {
+    return sql::SqlStatus("53200", "out of memory").WithDetail(room.message());
+  }
   return CancelStatus();
 }
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "common/env/fiber.h"
 #include "common/env/file.h"
+#include "common/env/thread.h"
 
 namespace borealis::spill {
 namespace {
@@ -43,9 +43,7 @@ Status TempFile::Write(uint64_t offset, ByteView data) {
   }
   // The kernel stalls a process that dirties pages faster than the disk takes them.
   Status written;
-  const auto write = [&] { written = file_->Write(offset, data); };
-  env::WorkerPool* const pool = workspace().io_.get();
-  if (pool == nullptr || !env::InFiber() || !env::RunInPool(*pool, write).ok()) write();
+  workspace().RunBlocking([&] { written = file_->Write(offset, data); });
   RETURN_IF_ERROR(written.WithContext("could not write to temporary file"));
   workspace().written_bytes_ += data.size();
   Resize(size);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/env/fiber.h"
 #include "common/env/file.h"
 #include "common/env/thread.h"
 
@@ -25,6 +26,10 @@ Workspace::~Workspace() = default;
 Workspace* Workspace::InMemory() {
   static Workspace workspace{Options()};
   return &workspace;
+}
+
+void Workspace::RunBlocking(const std::function<void()>& work) {
+  if (io_ == nullptr || !env::InFiber() || !env::RunInPool(*io_, [&work] { work(); }).ok()) work();
 }
 
 Status Workspace::CheckMemory(size_t held) {

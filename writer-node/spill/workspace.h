@@ -56,6 +56,9 @@ class Workspace {
   // Returns kResourceExhausted if there is no room for so many more bytes.
   Status CheckAllocation(size_t bytes);
 
+  // Runs `work` on one of the I/O threads while the calling fiber waits, or else at once.
+  void RunBlocking(const std::function<void()>& work);
+
   // Returns the size of the files that exist. Any thread.
   uint64_t file_bytes() const { return file_bytes_.load(std::memory_order_relaxed); }
   uint64_t written_bytes() const { return written_bytes_; }  // since the start
