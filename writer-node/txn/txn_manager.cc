@@ -4,6 +4,7 @@
 #include "writer-node/spill/workspace.h"
 #include "writer-node/txn/in_slices.h"
 #include "writer-node/txn/txn.h"
+#include "writer-node/txn/write_buffer.h"
 
 namespace borealis::txn {
 namespace {
@@ -115,6 +116,12 @@ Version TxnManager::OldestSnapshot() const {
   Version oldest = storage_->local_version();
   for (const auto& [txn, active] : active_) {
     if (txn->snapshot_too_old_) continue;
+    // Members judge a base exactly only while it is not below the horizon.
+    const uint64_t base = txn->buffer_->oldest_base();
+    const uint64_t local = storage_->local_version().value();
+    if (base < oldest.value() && (limits_.versions_max == 0 || local - base <= limits_.versions_max)) {
+      oldest = Version(base);
+    }
     if (txn->outer_snapshot_) oldest = std::min(oldest, txn->outer_snapshot_);
     if (!txn->has_snapshot_) continue;
     oldest = std::min(oldest, active.snapshot);
