@@ -12,6 +12,7 @@ MEMBERS = ("common", "proto", "storage-node")
 DATA_PLANE = (*MEMBERS, "writer-node", "chaos")
 # Table -> the folders whose change makes its lines stale, or the module from whose links they follow.
 TESTED = {
+    "bounded-memory.md": DATA_PLANE,
     "chaos.md": (*DATA_PLANE, "operator", "charts", "crds", "images", "examples"),
     "failovers.md": (*DATA_PLANE, "operator"),
     "fuzzing.md": DATA_PLANE,  # for the column only: its lines count by their formats (fuzzing.py)
