@@ -102,8 +102,8 @@ HeapTrimmer::~HeapTrimmer() {
   thread_.Join();
 }
 
-// The slack is what is resident but not allocated. Part of it cannot be returned (stacks, pages that
-// are partly in use), so only its growth since the last trim counts.
+// The slack is what is resident but not allocated. Part of it cannot be returned (stacks, pages
+// that are partly in use), so only its growth since the last trim counts.
 void HeapTrimmer::Run() {
   constexpr int64_t kSlackGrowthBytes = 16 << 20;
   const std::unique_ptr<File> statm = OpenKernelFile("/proc/self/statm");

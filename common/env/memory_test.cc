@@ -26,7 +26,8 @@ TEST(CgroupMemoryLimit, TakesTheLowestOfAllAncestorsInV2) {
                         {"/sys/fs/cgroup/pod/memory.max", "1000\n"},
                         {"/sys/fs/cgroup/memory.max", "2000\n"}}),
             1000u);
-  EXPECT_EQ(LimitUnder({{"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/memory.max", "5\n"}}), 5u);
+  EXPECT_EQ(LimitUnder({{"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/memory.max", "5\n"}}),
+            5u);
 }
 
 TEST(CgroupMemoryLimit, FindsAContainersV1LimitAtTheMountPoint) {

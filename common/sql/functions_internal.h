@@ -4,11 +4,11 @@
 #include <initializer_list>
 #include <vector>
 
-#include "common/sql/result_size.h"
 #include "common/sql/functions.h"
 #include "common/sql/io.h"
 #include "common/sql/numeric.h"
 #include "common/sql/registry.h"
+#include "common/sql/result_size.h"
 #include "common/sql/session_context.h"
 
 namespace borealis::sql {

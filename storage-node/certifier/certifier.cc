@@ -128,7 +128,8 @@ bool Certifier::CheckPoint(const Access& access, uint64_t hash, Decision* decisi
     return true;
   }
   if (access.base_version >= floor_ || MutantIs(Mutant::kFloorPasses)) return false;
-  if (retained_ != nullptr && retained_->RulesOut(access.key.substr(0, kIndexPrefixBytes), hash, mask, access.base_version)) {
+  if (retained_ != nullptr && retained_->RulesOut(access.key.substr(0, kIndexPrefixBytes), hash,
+                                                  mask, access.base_version)) {
     return false;
   }
   const Version folded =
@@ -178,7 +179,8 @@ void Certifier::RecordAll(TxnId txn, std::span<const Access> accesses) {
     if (!IsRecorded(access)) continue;
     points_.Record(hashes_[i], RecordedModes(access), version_.value());
     if (retained_ != nullptr) {
-      retained_->NoteRecorded(access.key.substr(0, kIndexPrefixBytes), RecordedModes(access), version_);
+      retained_->NoteRecorded(access.key.substr(0, kIndexPrefixBytes), RecordedModes(access),
+                              version_);
     }
     if (Modifies(access)) {
       Index& index = IndexOf(access.key);
@@ -257,7 +259,8 @@ void Certifier::SetWindowKeysMax(uint64_t keys) {
 }
 
 void Certifier::StartRetaining() {
-  if (retained_ == nullptr) retained_ = std::make_unique<RetainedRecords>(version_, retained_keys_max_);
+  if (retained_ == nullptr)
+    retained_ = std::make_unique<RetainedRecords>(version_, retained_keys_max_);
 }
 
 void Certifier::Fold(uint64_t hash) {

@@ -36,7 +36,7 @@ class KeyBlocks {
  private:
   struct Block {
     Bytes first;
-    Bytes last;  // of the same index
+    Bytes last;                 // of the same index
     uint32_t access_index = 0;  // of the first entry; those of the others follow without a gap
     uint8_t modes = 0;          // of all entries
     Bytes entries;              // 48 bits each: the hash's upper 43, then the modes

@@ -126,7 +126,7 @@ class LargeTxns {
   std::deque<std::unique_ptr<Large>> committed_;  // ascending by version
   uint64_t committed_keys_ = 0;                   // the sum of their costs
   CommittedKeys recent_;                          // of committed_
-  std::deque<Large*> with_blocks_;  // of committed_, ascending
+  std::deque<Large*> with_blocks_;                // of committed_, ascending
   // Of those that are not remembered any more: the newest version that recorded something there.
   std::map<Bytes, Version, std::less<>> by_index_;
   Version newest_by_index_;

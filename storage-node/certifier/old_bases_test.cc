@@ -137,7 +137,8 @@ TEST(KeyBlocksTest, CommittedKeysAreExactAfterSaving) {
   LargeTxns loaded;
   ByteReader in(blocks);
   ASSERT_TRUE(loaded.Load(saved).ok() && loaded.LoadBlocks(&in).ok() && in.done());
-  for (uint32_t i = 0; i < 2000; ++i) ASSERT_EQ(PassesCommitted(&loaded, KeyIn('a', i)), i % 2 == 1);
+  for (uint32_t i = 0; i < 2000; ++i)
+    ASSERT_EQ(PassesCommitted(&loaded, KeyIn('a', i)), i % 2 == 1);
   EXPECT_TRUE(PassesCommitted(&loaded, KeyIn('a', 1000), Kind::kKeyShare));
 }
 
@@ -147,7 +148,8 @@ TEST(KeyBlocksTest, BeyondTheBoundOnlyRangesAreKept) {
   Bytes blocks;
   staged.large.SaveBlocks(&blocks);
   EXPECT_LT(blocks.size(), 100u);
-  for (uint32_t i = 0; i < 2000; i += 2) ASSERT_FALSE(PassesCommitted(&staged.large, KeyIn('a', i)));
+  for (uint32_t i = 0; i < 2000; i += 2)
+    ASSERT_FALSE(PassesCommitted(&staged.large, KeyIn('a', i)));
   EXPECT_TRUE(PassesCommitted(&staged.large, KeyIn('a', 2001)));
   EXPECT_TRUE(PassesCommitted(&staged.large, KeyIn('b', 1000)));
 }

@@ -4,7 +4,8 @@
 // The buckets alone refuse nearly every large transaction whose base is below the floor. This class
 // overrules a bucket when it can prove that the conflict is false, in one of two ways:
 //  - by index: nothing that conflicts was recorded anywhere in the key's index after the base;
-//  - by key: every record that left the window after the base was retained, and none is of this key.
+//  - by key: every record that left the window after the base was retained, and none is of this
+//  key.
 // Records are retained only while they are above the horizon, that is, while some transaction may
 // have a base below them. Usually there is none, and nothing is retained.
 //

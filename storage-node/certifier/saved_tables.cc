@@ -52,7 +52,8 @@ Status Certifier::RestoreTables(ByteView bytes) {
     return Unsupported("saved state: " + std::to_string(buckets) +
                        " buckets; this program works with " + std::to_string(buckets_.size()));
   }
-  if (retained_ != nullptr) retained_ = std::make_unique<RetainedRecords>(floor_, retained_keys_max_);
+  if (retained_ != nullptr)
+    retained_ = std::make_unique<RetainedRecords>(floor_, retained_keys_max_);
   uint64_t next = 0;
   for (uint64_t n = in.U64(); n > 0; --n) {
     const uint32_t i = in.U32();

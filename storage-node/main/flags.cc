@@ -188,7 +188,10 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                              1 << 20, int64_t{1} << 40);
   auto buffer = registry.Size(Named("write-buffer", "Memtable of the store, at most."), 32 << 20,
                               1 << 20, int64_t{1} << 33);
-  auto memory = registry.Size(Named("memory-limit", "Memory from which block-cache, write-buffer and window-keys are sized unless they are given; 0: the limit of the cgroup."), 0, 0, int64_t{1} << 46);
+  auto memory = registry.Size(Named("memory-limit",
+                                    "Memory from which block-cache, write-buffer and window-keys "
+                                    "are sized unless they are given; 0: the limit of the cgroup."),
+                              0, 0, int64_t{1} << 46);
   auto log_bytes = registry.Size(Named("log-bytes-max", "What the log may take on disk."),
                                  512 << 20, 1 << 20, int64_t{1} << 40);
   auto snapshot_rate = registry.Size(
@@ -233,7 +236,8 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   options.heartbeat_ticks = static_cast<int>(*heartbeat);
   options.inflight_appends = static_cast<int>(*inflight);
   if (*memory != 0 && *memory < 512 << 20) Refuse("--memory-limit must be 0 or at least 512MiB");
-  const uint64_t limit = *memory != 0 ? static_cast<uint64_t>(*memory) : env::CgroupMemoryLimit().value_or(0);
+  const uint64_t limit =
+      *memory != 0 ? static_cast<uint64_t>(*memory) : env::CgroupMemoryLimit().value_or(0);
   options.window_keys = SizeByLimit(window, limit, 2048, 1 << 20);
   options.horizon_interval = *horizon;
   options.promise_silence_max = *silence;

@@ -94,7 +94,8 @@ ExprPtr Binder::BindPredicate(const parser::Expr& expr, Scope* scope, Clause cla
 ExprPtr Binder::BindExpr(const parser::Expr& expr, Scope* scope, Clause clause) {
   using parser::ExprKind;
   if (options_.check_cancel) {
-    if (sql::SqlStatus status = options_.check_cancel(); !status.ok()) Rethrow(std::move(status), -1);
+    if (sql::SqlStatus status = options_.check_cancel(); !status.ok())
+      Rethrow(std::move(status), -1);
   }
   switch (expr.kind) {
     case ExprKind::kColumnRef:

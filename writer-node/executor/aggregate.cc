@@ -31,7 +31,8 @@ struct PreparedCall {
   // Of the current input row: whether it passes FILTER, and its sort keys and arguments.
   bool passes = false;
   Row values;
-  // Of an ordered call all values, and of a distinct one those that its hash tables had no room for.
+  // Of an ordered call all values, and of a distinct one those that its hash tables had no room
+  // for.
   std::unique_ptr<SortedArguments> sorted;
 };
 
@@ -130,7 +131,8 @@ class AggregateOp final : public Operator {
     Group& group = sets_[set_].groups.front();
     *row = group.keys;
     for (size_t i = 0; i < calls_.size(); ++i) {
-      SQL_ASSIGN_OR_RETURN(Datum value, group.calls[i].Finish(state_, calls_[i], group.number, group.keys));
+      SQL_ASSIGN_OR_RETURN(Datum value,
+                           group.calls[i].Finish(state_, calls_[i], group.number, group.keys));
       row->push_back(std::move(value));
     }
     for (const std::vector<int>& keys : node_.groupings) {
@@ -145,7 +147,7 @@ class AggregateOp final : public Operator {
  private:
   struct Group {
     int64_t number = 0;  // the set in the upper half, the position within it in the lower
-    Row keys;  // all of the node's
+    Row keys;            // all of the node's
     std::vector<CallState> calls;
   };
   struct Groups {

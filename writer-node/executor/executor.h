@@ -63,7 +63,7 @@ struct ExecContext {
   size_t memory_max = 256u << 20;  // of hash tables, sorts and kept rows; then 53200
   int extra_float_digits = 1;
   size_t work_mem = 4u << 20;
-  spill::Space space = {};  // for what exceeds work_mem
+  spill::Space space = {};              // for what exceeds work_mem
   planner::Profile* profile = nullptr;  // of EXPLAIN ANALYZE
   CodeHost* code = nullptr;             // runs triggers; may be null if the plan runs no code
 };

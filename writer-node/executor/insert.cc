@@ -11,7 +11,8 @@ namespace {
 
 class InsertOp final : public DmlOp, public RowInserter {
  public:
-  InsertOp(ExecState* state, const planner::Insert& node) : DmlOp(state, node), insert_(node), written_keys_(*state) {}
+  InsertOp(ExecState* state, const planner::Insert& node)
+      : DmlOp(state, node), insert_(node), written_keys_(*state) {}
 
   // The error is that of the first row that has one, as if they were inserted one by one.
   SqlStatus InsertBatch(std::span<const Row> inputs) override {
@@ -186,7 +187,8 @@ class InsertOp final : public DmlOp, public RowInserter {
       for (const UniqueKey& key : outdated) fetched_.erase(key.key);
     }
     if (insert_.on_conflict == planner::ConflictAction::kUpdate) {
-      SQL_RETURN_IF_ERROR(written_keys_.Insert(writer_.codec().PrimaryKey(change.after.data())).status());
+      SQL_RETURN_IF_ERROR(
+          written_keys_.Insert(writer_.codec().PrimaryKey(change.after.data())).status());
     }
     // In PostgreSQL an upserted row keeps the id of the transaction that locked it, which is not 0.
     const bool has_xmax = node_.returns_xmax && !change.before.empty();

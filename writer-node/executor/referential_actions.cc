@@ -87,7 +87,8 @@ class ReferentialAction {
       RowChange change{child, {}};
       if (!deletes) {
         change.after = child;
-        SQL_RETURN_IF_ERROR(SetReference(action, updated ? &new_keys[key] : nullptr, &change.after));
+        SQL_RETURN_IF_ERROR(
+            SetReference(action, updated ? &new_keys[key] : nullptr, &change.after));
         SQL_RETURN_IF_ERROR(writer.Complete(&change.after));
       }
       SQL_RETURN_IF_ERROR(changes.Append(std::move(change)));

@@ -13,7 +13,7 @@
 namespace borealis::executor {
 
 inline constexpr size_t kSpillPageBytes = 64u << 10;  // of rows in memory
-inline constexpr size_t kBatchBytes = 2u << 20;  // of rows that are handled together
+inline constexpr size_t kBatchBytes = 2u << 20;       // of rows that are handled together
 
 // Rows are appended and then read in any order, also in turns. The first `memory_bytes` of them
 // stay in memory, or fewer when the workspace is tight. The others are written in pages to a

@@ -92,11 +92,14 @@ SqlStatus StatementChanges::Handle(ChangeEvents* events) {
     const ValueList& values = events->references[i];
     if (values.empty()) continue;
     if (IsDeferred(state_->txn(), *rule.constraint)) {
-      SQL_RETURN_IF_ERROR(Defer(state_, {PendingCheck::Kind::kReferences, table.id, table.id, rule.constraint->oid}, values));
+      SQL_RETURN_IF_ERROR(
+          Defer(state_, {PendingCheck::Kind::kReferences, table.id, table.id, rule.constraint->oid},
+                values));
       continue;
     }
     const ForeignKey key(state_, rule.child, rule.parent, *rule.constraint);
-    SQL_RETURN_IF_ERROR(values.ForEachBatch([&](const std::vector<Row>& batch) { return key.CheckReferences(batch, changed_again_); }));
+    SQL_RETURN_IF_ERROR(values.ForEachBatch(
+        [&](const std::vector<Row>& batch) { return key.CheckReferences(batch, changed_again_); }));
   }
   for (size_t i = 0; i < rules.indexes.size(); ++i) {
     const ValueList& values = events->unique[i];
@@ -104,10 +107,13 @@ SqlStatus StatementChanges::Handle(ChangeEvents* events) {
     const catalog::IndexDescriptor& index = table.secondary[i];
     const catalog::ConstraintDescriptor* constraint = table.ConstraintOf(index.id);
     if (constraint != nullptr && IsDeferred(state_->txn(), *constraint)) {
-      SQL_RETURN_IF_ERROR(Defer(state_, {PendingCheck::Kind::kUnique, table.id, table.id, constraint->oid}, values));
+      SQL_RETURN_IF_ERROR(Defer(
+          state_, {PendingCheck::Kind::kUnique, table.id, table.id, constraint->oid}, values));
       continue;
     }
-    SQL_RETURN_IF_ERROR(values.ForEachBatch([&](const std::vector<Row>& batch) { return CheckDeferrableUnique(state_, rules.table, index, batch); }));
+    SQL_RETURN_IF_ERROR(values.ForEachBatch([&](const std::vector<Row>& batch) {
+      return CheckDeferrableUnique(state_, rules.table, index, batch);
+    }));
   }
   return {};
 }

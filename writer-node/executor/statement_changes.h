@@ -45,7 +45,9 @@ class StatementChanges {
   // Returns the changes of the execution's current turn.
   static StatementChanges& Of(ExecState* state);
   explicit StatementChanges(ExecState* state)
-      : state_(state), hold_back_(state->plan.modifying_ctes), held_back_(state->context.space, state->work_memory()) {}
+      : state_(state),
+        hold_back_(state->plan.modifying_ctes),
+        held_back_(state->context.space, state->work_memory()) {}
 
   // Keeps all further writes from the transaction until Finish(), so that scans and sub-selects see
   // the tables as they were before the statement.

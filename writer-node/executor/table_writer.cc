@@ -239,7 +239,8 @@ SqlStatus TableWriter::NoteLostKeys(const RowChange& change) {
     if (CountNulls(before) > 0 || AreIdentical(before, after)) continue;
     LostKeys& lost = events().lost[i];
     before.insert(before.end(), after.begin(), after.end());
-    SQL_RETURN_IF_ERROR((after.empty() ? lost.deleted : lost.updated).Add(*state_, std::move(before)));
+    SQL_RETURN_IF_ERROR(
+        (after.empty() ? lost.deleted : lost.updated).Add(*state_, std::move(before)));
   }
   return {};
 }

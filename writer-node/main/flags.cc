@@ -191,9 +191,13 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                             "the file changes."),
                       "");
   const InitialFlags initial = RegisterInitialFlags(registry);
-  auto temp = registry.String(Named("temp-dir", "Directory for rows that exceed work_mem, and for large transactions."),
-                              kDefaultTempDirectory);
-  auto memory = registry.Size(Named("memory-limit", "Memory budget; 0: the limit of the cgroup, or else half of the machine's memory."), 0, 0, int64_t{1} << 46);
+  auto temp = registry.String(
+      Named("temp-dir", "Directory for rows that exceed work_mem, and for large transactions."),
+      kDefaultTempDirectory);
+  auto memory = registry.Size(
+      Named("memory-limit",
+            "Memory budget; 0: the limit of the cgroup, or else half of the machine's memory."),
+      0, 0, int64_t{1} << 46);
   auto connections = registry.Int(Named("max-connections", "Sessions at once."), 100, 1, 100000);
   auto snapshot_age = registry.Time(
       Named("snapshot-age-max",

@@ -81,7 +81,8 @@ class Planner {
   std::shared_ptr<Plan> Run();
   void CheckCancel() const {
     if (!options_.check_cancel) return;
-    if (sql::SqlStatus status = options_.check_cancel(); !status.ok()) throw PlanFailure{std::move(status)};
+    if (sql::SqlStatus status = options_.check_cancel(); !status.ok())
+      throw PlanFailure{std::move(status)};
   }
 
   // lower.cc

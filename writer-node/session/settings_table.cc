@@ -111,9 +111,10 @@ void AddOwn(std::vector<SettingDefinition>* all) {
        Number(kWorkMem, "work_mem", "4096", 64, kIntMax,
               "Sets the memory that a sort or a cursor uses before it writes temporary files.",
               SettingUnit::kKilobytes),
-       ForSuperusers(Number(kTempFileLimit, "temp_file_limit", "-1", -1, kIntMax,
-              "Limits the total size of the temporary files of a statement; -1 means no limit.",
-              SettingUnit::kKilobytes)),
+       ForSuperusers(
+           Number(kTempFileLimit, "temp_file_limit", "-1", -1, kIntMax,
+                  "Limits the total size of the temporary files of a statement; -1 means no limit.",
+                  SettingUnit::kKilobytes)),
        Internal(Text(kWriter, "borealis.writer", "", "The name of this writer.")),
        Reported(Text(kApplicationName, "application_name", "",
                      "Sets the application name to be reported.")),

@@ -168,7 +168,8 @@ SpillMap::Cursor::~Cursor() = default;
 Status SpillMap::Cursor::Start() {
   const ByteView from = reverse_ ? end_ : start_;
   const bool from_the_end = reverse_ && end_.empty();
-  const bool one_key = end_.size() == start_.size() + 1 && end_.back() == 0 && end_.starts_with(start_);
+  const bool one_key =
+      end_.size() == start_.size() + 1 && end_.back() == 0 && end_.starts_with(start_);
   const uint64_t hash = one_key ? Hash64(start_) : 0;
   for (size_t i = first_run_; i < map_.runs_.size(); ++i) {
     const SortedRun& run = *map_.runs_[i];

@@ -119,7 +119,8 @@ Version TxnManager::OldestSnapshot() const {
     // Members judge a base exactly only while it is not below the horizon.
     const uint64_t base = txn->buffer_->oldest_base();
     const uint64_t local = storage_->local_version().value();
-    if (base < oldest.value() && (limits_.versions_max == 0 || local - base <= limits_.versions_max)) {
+    if (base < oldest.value() &&
+        (limits_.versions_max == 0 || local - base <= limits_.versions_max)) {
       oldest = Version(base);
     }
     if (txn->outer_snapshot_) oldest = std::min(oldest, txn->outer_snapshot_);

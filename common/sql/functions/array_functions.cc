@@ -182,7 +182,9 @@ SqlStatus ArrayFill(CallInfo& call, const Datum* a, size_t n, Datum* out) {
     }
   }
   SQL_ASSIGN_OR_RETURN(const size_t count, CheckDimensions(dimensions));
-  if (count * (a[0].memory_bytes() - sizeof(Datum)) > ResultBytesMax() * 4 || count * sizeof(Datum) > ResultBytesMax()) return TooLong();
+  if (count * (a[0].memory_bytes() - sizeof(Datum)) > ResultBytesMax() * 4 ||
+      count * sizeof(Datum) > ResultBytesMax())
+    return TooLong();
   return StoreArray(call, std::vector<Datum>(count, a[0]), std::move(dimensions), out);
 }
 
