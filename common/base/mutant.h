@@ -32,6 +32,13 @@ enum class Mutant : uint8_t {
   kHandOverLingers,
   kChunkNotDooming,
   kLevelIgnoresSilent,
+  kLocksGrantedBeforeDeclared,
+  kRecallNotAwaited,
+  kWeakLocksNotAwaited,
+  kReturnWithoutLocks,
+  kDelegateTrustsOldSnapshot,
+  kLocalWaitsHidden,
+  kTableLocksNotCertified,
 };
 
 #ifdef BOREALIS_MUTANTS

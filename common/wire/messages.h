@@ -44,6 +44,8 @@ enum class FrameType : uint8_t {
   kLockReply = 24,
   kLockWatch = 25,
   kLockWatchReply = 26,
+  kLockRequests = 40,  // row and table locks, one way each: lock_messages.h
+  kLockEvents = 41,
   kRaft = 32,  // member to member, opaque here
   // Member to member: snapshot.h.
   kSnapshotOpen = 33,

@@ -4,6 +4,7 @@
 #include "common/base/checksum.h"
 #include "common/testing/fuzz/fuzz.h"
 #include "common/wire/health.h"
+#include "common/wire/lock_messages.h"
 #include "common/wire/messages.h"
 #include "common/wire/snapshot.h"
 
@@ -51,6 +52,7 @@ void FuzzOne(ByteView input) {
   if (input.empty()) return;
   const uint8_t decoder = static_cast<uint8_t>(input[0]) % 22;
   input.remove_prefix(1);
+  RoundTrip(input, DecodeLockFrame, EncodeLockFrame);
   switch (decoder) {
     case 0:
       return RoundTrip(input, DecodeVerdict, EncodeOne);

@@ -97,6 +97,8 @@ class StateMachine {
 
   // The verdict of a transaction if it is final and still kept.
   std::optional<wire::Verdict> KnownVerdict(const TxnId& txn) const { return table_.Lookup(txn); }
+  // Returns what certification would say of the access now, and records nothing.
+  certifier::Decision Probe(const certifier::Access& access);
   // It is a large transaction whose chunks arrive.
   bool IsOpen(const TxnId& txn) const { return large_.Staged(txn).has_value(); }
 

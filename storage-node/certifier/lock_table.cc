@@ -80,6 +80,29 @@ bool LockTable::ClosesCircle(const Place& place) const {
   return false;
 }
 
+std::vector<LockTable::Session> LockTable::BlockersOf(const Session& session) const {
+  std::vector<Session> blockers;
+  const auto wait = waiting_.find(session);
+  if (wait == waiting_.end()) return blockers;
+  const Object& object = objects_.at(requests_.at(wait->second).object);
+  const auto waiter = FindPlace(object.queue, wait->second);
+  const auto add = [&](const Place& other) {
+    if (Blocks(other, *waiter)) blockers.push_back(other.session);
+  };
+  std::ranges::for_each(object.held, add);
+  std::for_each(object.queue.begin(), waiter, add);
+  return blockers;
+}
+
+std::vector<LockTable::Listed> LockTable::List() const {
+  std::vector<Listed> all;
+  for (const auto& [name, object] : objects_) {
+    for (const Place& place : object.held) all.push_back({place.session, name, place.mode, true});
+    for (const Place& place : object.queue) all.push_back({place.session, name, place.mode, false});
+  }
+  return all;
+}
+
 void LockTable::Hold(Object* object, const Place& place) {
   const auto after = [](const TxnId& id, const Place& other) { return id < other.id; };
   object->held.insert(std::upper_bound(object->held.begin(), object->held.end(), place.id, after),

@@ -1,5 +1,5 @@
-// Locks that wait: the part of the state machine for advisory locks, later LOCK TABLE and fences of
-// DDL. docs/design/locks.md.
+// Locks that wait: the part of the state machine for advisory locks.
+// docs/design/locks.md.
 //
 // Pure, and a function of the calls alone: equal on all members. Not thread-safe.
 #pragma once
@@ -46,16 +46,26 @@ class LockTable {
   // Rises whenever a request that waited is held or gone.
   uint64_t changes() const { return changes_; }
 
-  // docs/formats/state.md, "Locks". Load is for an empty table; kCorruption.
-  void Save(Bytes* out) const;
-  Status Load(ByteView bytes);
-
- private:
   struct Session {
     Incarnation incarnation;
     uint64_t number = 0;
     friend auto operator<=>(const Session&, const Session&) = default;
   };
+  // Returns the sessions that hold, or are ahead in the queue for, what this one waits for.
+  std::vector<Session> BlockersOf(const Session& session) const;
+  struct Listed {
+    Session session;
+    ByteView object;  // valid until the table changes
+    LockMode mode = LockMode::kExclusive;
+    bool held = false;
+  };
+  std::vector<Listed> List() const;
+
+  // docs/formats/state.md, "Locks". Load is for an empty table; kCorruption.
+  void Save(Bytes* out) const;
+  Status Load(ByteView bytes);
+
+ private:
   struct Place {
     TxnId id;
     Session session;

@@ -237,6 +237,12 @@ class Replica {
   Version certified_version() const { return machine_->version(); }
   ReplicaStatus status() const;
   const mvcc::Store& store() const { return *store_; }
+  Term term() const { return raft_->term(); }
+  // Returns null unless this member leads and has certified all entries of earlier terms.
+  apply::StateMachine* leading_machine() {
+    const bool leads = is_leader() && own_term_certified_ && soft_.term == term();
+    return leads ? machine_.get() : nullptr;
+  }
   const log::Log& log() const { return *log_; }
   apply::Applier& applier() { return *applier_; }
 

@@ -33,6 +33,7 @@ bool MaySend(rpc::Role role, FrameType type) {
     case FrameType::kAllocateIncarnation:
     case FrameType::kFenceIncarnation:
     case FrameType::kResolveTxn:
+    case FrameType::kLockRequests:
     case FrameType::kPromise:
     case FrameType::kWatchGroup:
     case FrameType::kLock:
@@ -105,6 +106,10 @@ Service::Service(env::Loop& loop, replica::Replica& replica, env::WorkerPool& re
                                       "Reads that waited for their version.")),
       read_us_(&metrics.AddHistogram("borealis_storage_read_seconds",
                                      "Time of a read with its wait.", 1e-6)),
+      locks_(loop, replica, metrics,
+             [this](SessionId id, Bytes payload) {
+               Send(id, 0, {FrameType::kLockEvents, std::move(payload)});
+             }),
       alive_(std::make_shared<Service*>(this)) {
   replica_.SetSink(
       [this](const std::shared_ptr<const apply::CertifiedEntry>& entry) { hub_.OnEntry(entry); });
@@ -190,6 +195,11 @@ void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, Byt
     case FrameType::kSnapshotOpen:
     case FrameType::kSnapshotRead:
       return OnSnapshot(session, type, request_id, payload);
+    case FrameType::kLockRequests:
+      if (const Status status = locks_.OnFrame(session.id(), payload); !status.ok()) {
+        SendError(session.id(), request_id, status);
+      }
+      return;
     case FrameType::kCommitBatch:
       return OnCommit(session, request_id, payload);
     case FrameType::kReadIndex:

@@ -20,6 +20,7 @@
 #include "common/rpc/channel.h"
 #include "common/wire/messages.h"
 #include "storage-node/replica/replica.h"
+#include "storage-node/service/lock_service.h"
 #include "storage-node/service/stream_hub.h"
 
 namespace borealis::service {
@@ -101,6 +102,7 @@ class Service {
   obs::Counter* reads_;
   obs::Counter* read_waits_;
   obs::Histogram* read_us_;
+  LockService locks_;
   std::shared_ptr<Service*> alive_;
 };
 

@@ -205,7 +205,10 @@ void Members::OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView
   const auto member = members_.find(from);
   if (member != members_.end()) member->second.suspect = false;
   if (type == static_cast<uint8_t>(wire::FrameType::kGroup)) return OnGroup(from, payload);
-  if (member != members_.end() && type != static_cast<uint8_t>(wire::FrameType::kStreamBatch)) {
+  // These do not show that the member can commit or read.
+  const bool unasked = type == static_cast<uint8_t>(wire::FrameType::kStreamBatch) ||
+                       type == static_cast<uint8_t>(wire::FrameType::kLockEvents);
+  if (member != members_.end() && !unasked) {
     member->second.last_answer = loop_.clock().Monotonic();
   }
   auto it = pending_.find(request_id);

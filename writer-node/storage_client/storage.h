@@ -20,6 +20,10 @@
 #include "common/wire/messages.h"
 #include "common/wire/request.h"
 
+namespace borealis::locks {
+class Client;
+}  // namespace borealis::locks
+
 namespace borealis::storage_client {
 
 using Milliseconds = std::chrono::milliseconds;
@@ -136,6 +140,10 @@ class Storage {
   virtual Result<LockAnswer> AcquireLock(const LockRequest& request, Milliseconds timeout) = 0;
   // Returns when all are free, or after the timeout; then they are released as soon as that can be.
   virtual void ReleaseLocks(const std::vector<TxnId>& locks, Milliseconds timeout) = 0;
+
+  // Returns the client for row and table locks across writers, or null if there is none: rows are
+  // then locked within this writer only, and tables not at all.
+  virtual locks::Client* lock_client() { return nullptr; }
 
   // What this process may yet read at: promised to the members, who drop older versions
   // (docs/design/ garbage.md). `floor` is asked from time to time, on the loop; it says the least

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "writer-node/storage_client/lock_link.h"
+
 namespace borealis::storage_client {
 namespace {
 
@@ -54,6 +56,7 @@ StorageClient::StorageClient(env::Loop& loop, env::Network& network, env::Random
                 [this](MemberId id) {
                   commits_.OnDown(id);
                   chunks_.OnDown(id);
+                  if (lock_link_ != nullptr) lock_link_->OnDown(id);
                   stream_.OnDown(id);
                 },
                 [this](MemberId from, wire::FrameType type, uint64_t request_id, ByteView payload) {
@@ -69,7 +72,8 @@ StorageClient::StorageClient(env::Loop& loop, env::Network& network, env::Random
       read_indexes_(&metrics->AddCounter("borealis_writer_read_index_total",
                                          "ReadIndex rounds asked of the leader")),
       read_retries_(&metrics->AddCounter("borealis_writer_read_retries_total",
-                                         "Reads that went to another member")) {
+                                         "Reads that went to another member")),
+      metrics_(metrics) {
   stream_.SetOnTrimmed([this] { Rebase(); });
 }
 
@@ -118,6 +122,14 @@ void StorageClient::Stop() {
   read_index_waiters_.clear();
 }
 
+locks::Client* StorageClient::lock_client() {
+  if (!incarnation_) return nullptr;
+  if (lock_link_ == nullptr) {
+    lock_link_ = std::make_unique<LockLink>(loop_, &members_, metrics_, incarnation_);
+  }
+  return lock_link_->client();
+}
+
 Status StorageClient::FenceSelf(Milliseconds timeout) {
   if (!incarnation_) return Status::Ok();
   return members_
@@ -129,6 +141,8 @@ Status StorageClient::FenceSelf(Milliseconds timeout) {
 void StorageClient::OnFrame(MemberId from, wire::FrameType type, uint64_t request_id,
                             ByteView payload) {
   switch (type) {
+    case wire::FrameType::kLockEvents:
+      return lock_link_ != nullptr ? lock_link_->OnFrame(from, payload) : void();
     case wire::FrameType::kVerdicts:
       // Each takes what is its own, also late answers to batches that it has given up.
       if (chunks_.waiting() > 0) chunks_.OnVerdicts(from, request_id, payload);

@@ -47,6 +47,8 @@ struct StorageClientOptions {
   uint64_t ids_open_max = 1u << 20;
 };
 
+class LockLink;
+
 class StorageClient final : public Storage {
  public:
   // Starts to dial. Borrows what it is given by reference or pointer.
@@ -93,6 +95,7 @@ class StorageClient final : public Storage {
   Result<wire::Verdict> Inquire(const TxnId& txn, Milliseconds timeout) override;
   Result<LockAnswer> AcquireLock(const LockRequest& request, Milliseconds timeout) override;
   void ReleaseLocks(const std::vector<TxnId>& locks, Milliseconds timeout) override;
+  locks::Client* lock_client() override;
   void SetReadFloor(ReadFloor floor) override { read_floor_ = std::move(floor); }
   void AddObserver(StreamObserver* observer) override { stream_.AddObserver(observer); }
   void RemoveObserver(StreamObserver* observer) override { stream_.RemoveObserver(observer); }
@@ -185,6 +188,8 @@ class StorageClient final : public Storage {
   std::function<void()> on_fenced_;
   obs::Counter* read_indexes_;
   obs::Counter* read_retries_;
+  obs::Registry* const metrics_;
+  std::unique_ptr<LockLink> lock_link_;  // made at its first use
 };
 
 }  // namespace borealis::storage_client

@@ -1,0 +1,1 @@
+borealis_module(locks DEPS wire base)

@@ -1,0 +1,177 @@
+// A writer's side of row and table locks: docs/design/row-and-table-locks.md.
+//
+// The client keeps a copy of every lock that its transactions hold. It grants weak table locks, and
+// the row locks of tables that are delegated to it, without a message; it asks the leader for all
+// others. It is pure: its user carries the frames and calls Tick(). Not thread-safe.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "common/locks/queues.h"
+
+namespace borealis::locks {
+
+using Milliseconds = std::chrono::milliseconds;
+
+struct LockRequest {
+  std::vector<LockItem> items;  // row locks of one table, or one table lock; none is covered yet
+  wire::LockPolicy policy = wire::LockPolicy::kWait;
+  Version snapshot = {};  // at which the rows were read; none if they were not
+  Milliseconds deadlock_timeout{1000};
+};
+
+struct LockAnswer {
+  wire::LockOutcome outcome = wire::LockOutcome::kGranted;
+  // A snapshot from this version on sees what earlier holders of conflicting locks committed.
+  Version version = {};
+  // kGranted: the first item that changed after the snapshot. kBusy, kChanged: other locked keys.
+  // kDeadlock: the item that was waited for.
+  std::vector<LockItem> items = {};
+  Incarnation changed_by = {};
+  Version changed_at = {};
+  std::vector<uint64_t> cycle = {};
+};
+
+class Client {
+ public:
+  // `on_output` is called when TakeFrame() begins to have something to return.
+  Client(Incarnation incarnation, std::function<void()> on_output)
+      : incarnation_(incarnation), on_output_(std::move(on_output)) {}
+
+  // ---- for transactions. Callbacks may run before the call returns, and must not call back.
+  // Session 0 stands for a session of its own.
+  Owner Open(uint64_t session);
+  bool Covers(const Owner& owner, ByteView key, LockKind kind) const {
+    return queues_.Covers(owner, key, kind);
+  }
+  // Requires that the owner has no request. Unless the outcome is kGranted, it gets no item.
+  void Acquire(const Owner& owner, LockRequest request, std::function<void(LockAnswer)> done);
+  // Withdraws the owner's request, if it has one; `done` is not called.
+  void Cancel(const Owner& owner);
+  // Takes a range (ranges.h) without a wait, whatever others hold in it.
+  void HoldRange(const Owner& owner, const LockItem& range);
+  void Release(const Owner& owner, const std::vector<LockItem>& items);
+  // Releases all. `committed` is none after a rollback. `complete` says that the owner had locked
+  // every row that it accessed.
+  void Close(const Owner& owner, Version committed, bool complete);
+  // Returns whether a table lock of the owner was granted to somebody else.
+  bool IsLost(const Owner& owner) const { return owners_.at(owner.number).lost; }
+  // Returns whether any writer takes row locks in the table.
+  bool RowsInUse(TableId table) const { return rows_in_use_.contains(table); }
+  // Returns the leader's version as last heard. A strong lock that conflicts with a lock granted
+  // now commits before it or after the release, unless one of the two is lost.
+  Version leader_version() const { return leader_version_; }
+
+  // Asks for the kEntry and kAdvisoryEntry messages of the whole cluster.
+  using Listed = std::function<void(std::vector<wire::LockMessage>)>;
+  uint64_t List(Listed done);
+  void CancelList(uint64_t list) { lists_.erase(list); }
+
+  // ---- for the link to the leader
+  // Starts a new epoch: the next frame declares all locks.
+  void Connect();
+  void Disconnect();
+  // Returns false if the member has refused the epoch; the client is disconnected then.
+  bool OnFrame(const wire::LockFrame& frame);
+  void Tick(Milliseconds elapsed);
+  std::optional<wire::LockFrame> TakeFrame();
+  bool connected() const { return state_ != State::kOffline; }
+  // Returns for how long the leader has not been heard, and has not been granting.
+  Milliseconds silence() const { return now_ - heard_; }
+  Milliseconds outage() const { return now_ - served_; }
+  Milliseconds longest_wait() const {
+    return requests_.empty() ? Milliseconds() : now_ - requests_.begin()->second.since;
+  }
+  uint64_t requests_sent() const { return requests_sent_; }
+
+ private:
+  enum class State : uint8_t { kOffline, kDeclared, kWelcome };
+  // kChecking: granted here, and the leader is asked whether the rows changed.
+  enum class Place : uint8_t { kUnsent, kHere, kChecking, kAtLeader };
+  struct OwnerState {
+    Owner owner;
+    bool known = false;  // the leader may have an entry for it
+    bool lost = false;
+    uint64_t request = 0;  // its key in requests_
+  };
+  struct Pending {
+    Owner owner;
+    LockRequest request;
+    std::function<void(LockAnswer)> done;
+    Milliseconds since{};
+    Place place = Place::kUnsent;
+    size_t next = 0;       // the items before it were granted here
+    uint64_t sent_as = 0;  // the number of its last message
+  };
+  struct Delegation {
+    Version since;
+    Milliseconds used{};
+  };
+  struct PendingList {
+    Listed done;
+    std::vector<wire::LockMessage> entries;
+  };
+
+  // client.cc: requests
+  void Send(wire::LockMessage message);
+  void SendFor(const Owner& owner, wire::LockMessage message);
+  void Route(uint64_t id);
+  void Advance(uint64_t id);
+  void FinishHere(uint64_t id);
+  void AskLeader(Pending* pending, wire::LockPolicy policy);
+  void Finish(uint64_t id, LockAnswer answer);
+  void Withdraw(Pending* pending);
+  void Serve();
+  Version LastCommit(const LockItem& item) const;
+  void NoteCommit(ByteView key, LockKind kind, Version committed);
+  // client_link.cc: the leader's messages
+  void OnMessage(const wire::LockMessage& message);
+  void OnAnswer(const wire::LockMessage& message);
+  void OnWelcome();
+  void OnSurvey(uint64_t survey);
+  void Reroute(const std::function<bool(const Pending&)>& which);
+  void Declare(const std::function<void(const Queues::Visitor&)>& visit, TableId returned = {});
+  void Return(TableId table);
+  void ReturnTablesWaitedFor(Milliseconds wait);
+
+  const Incarnation incarnation_;
+  const std::function<void()> on_output_;
+  State state_ = State::kOffline;
+  uint64_t epoch_ = 0;
+  std::vector<wire::LockMessage> outbox_;
+  Milliseconds now_{};
+  Milliseconds heard_{};
+  Milliseconds served_{};
+  Milliseconds pinged_{};
+  Version leader_version_;
+  Version unmarked_version_;  // covers the commits of past holders of strong locks
+  bool knows_marks_ = false;
+
+  uint64_t counter_ = 0;  // numbers owners, requests and lists
+  uint64_t requests_sent_ = 0;
+  Queues queues_;
+  std::map<uint64_t, OwnerState> owners_;
+  std::map<uint64_t, Pending> requests_;  // oldest first
+  std::map<uint64_t, PendingList> lists_;
+  std::map<TableId, Delegation> delegated_;
+  std::set<TableId> marked_;
+  std::set<TableId> rows_in_use_;
+
+  // The newest commit of this writer under each row lock mode, by the key's hash. It answers for
+  // delegated tables what the certifier answers for others. Commits up to forgotten_ may be
+  // missing.
+  std::unordered_map<uint64_t, std::array<Version, 4>> commits_;
+  std::deque<std::pair<Version, uint64_t>> noted_;
+  Version forgotten_;
+};
+
+}  // namespace borealis::locks
