@@ -1,5 +1,8 @@
-// Advisory locks (PostgreSQL 15, chapter 9.27.10). The session takes them.
+// Advisory locks (PostgreSQL 15, chapter 9.27.10), which the session takes, and who blocks whom.
+#include <algorithm>
+
 #include "common/sql/functions_internal.h"
+#include "common/sql/lock_view.h"
 
 namespace borealis::sql {
 namespace {
@@ -40,6 +43,32 @@ SqlStatus Unlock(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return {};
 }
 
+SqlResult<std::vector<Datum>> BlockersOfPid(SessionContext* session, int64_t pid) {
+  SQL_ASSIGN_OR_RETURN(const std::vector<LockRow> locks, LocksOf(session));
+  std::vector<Datum> blockers;
+  for (const LockRow& lock : locks) {
+    if (lock.pid != pid) continue;
+    for (const int32_t blocker : lock.blockers) blockers.push_back(Datum::Int(blocker));
+  }
+  return blockers;
+}
+
+SqlStatus BlockingPids(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  SQL_SESSION_OR_RETURN(session);
+  SQL_ASSIGN_OR_RETURN(std::vector<Datum> blockers, BlockersOfPid(session, a[0].int_value()));
+  *out = Datum::Array(kInt4, std::move(blockers));
+  return {};
+}
+
+SqlStatus IsBlockedByAny(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  SQL_SESSION_OR_RETURN(session);
+  SQL_ASSIGN_OR_RETURN(const std::vector<Datum> blockers, BlockersOfPid(session, a[0].int_value()));
+  *out = Datum::Bool(std::ranges::any_of(a[1].array_value().elements, [&](const Datum& pid) {
+    return !pid.is_null() && std::ranges::count(blockers, pid.int_value(), &Datum::int_value) > 0;
+  }));
+  return {};
+}
+
 void AddBoth(RegistryBuilder* b, std::string_view name, TypeOid result, FunctionBody body) {
   b->Volatile(name, {kInt8}, result, body);
   b->Volatile(name, {kInt4, kInt4}, result, body);
@@ -65,6 +94,8 @@ void RegisterLockFunctions(RegistryBuilder* b) {
         *out = Datum::String("");
         return {};
       });
+  b->Volatile("pg_blocking_pids", {kInt4}, kInt4Array, BlockingPids);
+  b->Volatile("pg_isolation_test_session_is_blocked", {kInt4, kInt4Array}, kBool, IsBlockedByAny);
 }
 
 }  // namespace borealis::sql

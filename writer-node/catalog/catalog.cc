@@ -239,7 +239,7 @@ Result<SnapshotPtr> Catalog::ForTxn(txn::Txn* txn) {
 // ---- what DML records
 
 Status Catalog::UseTable(txn::Txn* txn, const TableDescriptor& table) {
-  return table.is_virtual ? Status::Ok() : txn->AddRead(TableKey(table.id));
+  return table.is_virtual ? Status::Ok() : txn->UseDefinition(table.id, /*may_change=*/true);
 }
 
 Status Catalog::UseSequence(txn::Txn* txn, const SequenceDescriptor& sequence) {

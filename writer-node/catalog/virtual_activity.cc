@@ -1,6 +1,7 @@
 // The views of the running server: settings, sessions, time zones and statistics.
 #include "common/sql/datetime/time_zone.h"
 #include "common/sql/io.h"
+#include "common/sql/lock_view.h"
 #include "writer-node/catalog/virtual_schema.h"
 
 namespace borealis::catalog {
@@ -71,6 +72,21 @@ void PgCursors(RowMaker& rows) {
   }
 }
 
+void PgLocks(RowMaker& rows) {
+  const auto locks = sql::LocksOf(rows.context().session);
+  if (!locks.ok()) return rows.Fail(locks.status());
+  for (const sql::LockRow& lock : *locks) {
+    rows.Add().Str("locktype", lock.type).Int("database", lock.database).Int("pid", lock.pid);
+    rows.Str("virtualtransaction", lock.transaction).Str("mode", lock.mode);
+    rows.Bool("granted", lock.granted).Bool("fastpath", false).Int("waitstart", lock.wait_started);
+    if (lock.relation != 0) rows.Int("relation", lock.relation);
+    if (!lock.advisory) continue;
+    const auto key = static_cast<uint64_t>(lock.advisory->key);
+    rows.Int("classid", static_cast<uint32_t>(key >> 32)).Int("objid", static_cast<uint32_t>(key));
+    rows.Int("objsubid", lock.advisory->two_keys ? 2 : 1);
+  }
+}
+
 // Serves pg_timezone_names and pg_timezone_abbrevs.
 void PgTimezones(RowMaker& rows) {
   const bool named = rows.Has("name");
@@ -119,6 +135,7 @@ std::vector<VirtualSource> ActivitySources() {
       {"pg_stat_database", PgStatDatabase},
       {"pg_prepared_statements", PgPreparedStatements},
       {"pg_cursors", PgCursors},
+      {"pg_locks", PgLocks},
       {"pg_timezone_names", PgTimezones},
       {"pg_timezone_abbrevs", PgTimezones},
   };
@@ -131,7 +148,7 @@ std::vector<VirtualSource> ActivitySources() {
     sources.push_back({name, PgRelationStatistics});
   }
   for (const char* name :
-       {"pg_locks", "pg_stat_ssl", "pg_stat_gssapi", "pg_stats", "pg_statistic", "pg_config",
+       {"pg_stat_ssl", "pg_stat_gssapi", "pg_stats", "pg_statistic", "pg_config",
         "pg_hba_file_rules", "pg_backend_memory_contexts", "pg_shmem_allocations",
         "pg_stat_archiver", "pg_stat_bgwriter", "pg_stat_wal", "pg_stat_slru", "sql_features",
         "sql_implementation_info", "sql_parts", "sql_sizing", "data_type_privileges"}) {

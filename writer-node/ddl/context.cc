@@ -153,6 +153,8 @@ SqlResult<Relation> Context::OpenRelation(const parser::RelationName& name, bool
   SQL_ASSIGN_OR_RETURN(Relation relation, FindRelation(name, if_exists));
   if (relation) {
     SQL_RETURN_IF_ERROR(RequireOwner(relation));
+    SQL_RETURN_IF_ERROR(relation.table != nullptr ? Lock(*relation.table)
+                                                  : Lock(*relation.sequence));
   } else {
     Notice("00000", "relation " + Quoted(name.name) + " does not exist, skipping");
   }
@@ -175,9 +177,33 @@ SqlStatus Context::RequireOwner(const Relation& relation) const {
   return access().RequireOwner(owner, KindName(relation.kind()), relation.name());
 }
 
+SqlStatus Context::Lock(const TableDescriptor& table) {
+  if (table.persistence == Persistence::kTemporary) return {};
+  return LockRelation(table.id, table.has_storage() ? table.primary.id : IndexId());
+}
+
+SqlStatus Context::Lock(const SequenceDescriptor& sequence) {
+  return LockRelation(sequence.id, IndexId());
+}
+
+SqlStatus Context::LockRelation(TableId id, IndexId rows) {
+  if (!lock_mode_ || !txn()->waits()) return {};
+  SQL_ASSIGN_OR_RETURN(const Version version, Translate(txn()->EnsureSnapshot()));
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr before, Translate(host_.catalog()->At(version)));
+  // Nobody else can see what this transaction has created.
+  const catalog::SnapshotPtr committed = before->ForDatabase(database());
+  if (committed->FindTable(id) == nullptr && committed->FindSequence(id) == nullptr) return {};
+  SQL_RETURN_IF_ERROR(Translate(txn()->LockTable(id, *lock_mode_, txn::WaitPolicy::kWait, rows)));
+  if (!txn()->AdvanceSnapshot()) return {};
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr now,
+                       Translate(host_.catalog()->At(txn()->snapshot())));
+  return now == before ? SqlStatus() : Translate(txn()->StaleStatement());
+}
+
 SqlResult<TableDescriptor> Context::Edit(TableId table) {
   const TablePtr found = catalog().FindTable(table);
   if (found == nullptr) return SqlStatus("40001", "a table was dropped concurrently");
+  SQL_RETURN_IF_ERROR(Lock(*found));
   SQL_RETURN_IF_ERROR(
       Translate(txn()->Lock(catalog::TableKey(table), wire::AccessKind::kUpdate).status()));
   return *found;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -95,6 +96,7 @@ class Context {
 
   template <typename T>
   SqlStatus Put(T* descriptor) {
+    if constexpr (std::is_same_v<T, TableDescriptor>) SQL_RETURN_IF_ERROR(Lock(*descriptor));
     SQL_RETURN_IF_ERROR(Translate(store_.Put(descriptor)));
     return Refresh();
   }
@@ -110,12 +112,19 @@ class Context {
                                                  bool missing_ok) const;
   // Returns an empty Relation if there is none and `missing_ok`, else 42P01.
   SqlResult<Relation> FindRelation(const parser::RelationName& name, bool missing_ok) const;
-  // Finds a relation to change. With `if_exists`, a missing one is a notice and an empty result.
+  // Finds and locks a relation to change. With `if_exists`, a missing one is a notice and an empty
+  // result.
   SqlResult<Relation> OpenRelation(const parser::RelationName& name, bool if_exists);
   // Refuses system catalogs, other sessions' temporary relations, and those of another owner.
   SqlStatus RequireOwner(const Relation& relation) const;
   SqlStatus RequireUserTable(const TableDescriptor& table) const;
-  // Waits for other DDL of this writer on the table, and returns a copy to change.
+  // Sets the mode of Lock(), which is ACCESS EXCLUSIVE at first. None: it takes no lock.
+  void set_lock_mode(std::optional<wire::LockKind> mode) { lock_mode_ = mode; }
+  // Locks a table that is about to change, if the transaction waits for locks. Fails with
+  // kStaleStatement if the catalog changed meanwhile: the statement must then run again.
+  SqlStatus Lock(const TableDescriptor& table);
+  SqlStatus Lock(const SequenceDescriptor& sequence);
+  // Locks the table, and returns a copy to change.
   SqlResult<TableDescriptor> Edit(TableId table);
 
   // Chooses the schema of a new object and checks the right to create there.
@@ -140,6 +149,7 @@ class Context {
 
  private:
   SqlResult<Placement> PlaceTemporary();
+  SqlStatus LockRelation(TableId id, IndexId rows);
 
   Host& host_;
   catalog::Ddl store_;
@@ -147,6 +157,7 @@ class Context {
   sql::EvalContext eval_;
   std::vector<catalog::SnapshotPtr> seen_;  // keeps descriptors valid
   std::optional<SchemaDescriptor> entered_;
+  std::optional<wire::LockKind> lock_mode_ = wire::LockKind::kAccessExclusive;
 };
 
 }  // namespace borealis::ddl

@@ -5,6 +5,7 @@
 #include "writer-node/ddl/context.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/lock_modes.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/schemas.h"
 #include "writer-node/ddl/sequences.h"
@@ -117,6 +118,7 @@ std::string CommandTag(const Statement& statement) {
 
 SqlStatus Execute(Host& host, const Statement& statement, std::string_view text, std::string* tag) {
   Context c(host, text);
+  c.set_lock_mode(LockModeOf(statement));
   SQL_RETURN_IF_ERROR(c.Refresh());
   return Dispatch(c, statement, tag);
 }

@@ -164,6 +164,7 @@ SqlStatus RemoveWhole(Context& c, const Object& object) {
     return c.Put(&domain);
   }
   const TablePtr table = catalog.FindTableByOid(object.oid);
+  SQL_RETURN_IF_ERROR(c.Lock(*table));
   SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *table, "DROP TABLE"));
   return remove(table);
 }

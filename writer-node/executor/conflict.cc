@@ -1,4 +1,5 @@
 // What a failed transaction means to a client.
+#include "common/locks/certified.h"
 #include "common/sql/io.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/executor/state.h"
@@ -37,6 +38,33 @@ bool LostRead(const txn::ConflictInfo& conflict) {
          conflict.prefix.keyspace == wire::Keyspace::kUser;
 }
 
+std::string LockedTableName(const txn::ConflictInfo& conflict,
+                            const catalog::CatalogSnapshot* snapshot) {
+  const auto table = snapshot != nullptr ? snapshot->FindTable(conflict.prefix.table) : nullptr;
+  return table != nullptr ? "\"" + table->name + "\""
+                          : std::to_string(conflict.prefix.table.value());
+}
+
+SqlStatus Deadlock(const txn::Txn& txn, const catalog::CatalogSnapshot* snapshot) {
+  SqlStatus error = SqlStatus("40P01", "deadlock detected").WithHint("Run the transaction again.");
+  if (!txn.conflict() || txn.conflict()->cycle.empty()) {
+    return std::move(error).WithDetail("Sessions of this writer wait for each other's row locks.");
+  }
+  const txn::ConflictInfo& wait = *txn.conflict();
+  std::string detail;
+  for (size_t i = 0; i < wait.cycle.size(); ++i) {
+    detail += (i > 0 ? "\nProcess " : "Process ") + std::to_string(wait.cycle[i]);
+    if (i == 0) {
+      detail += " waits for " + std::string(wire::LockKindName(wait.lock)) + " on " +
+                (wire::IsRowLock(wait.lock) ? "a row of " : "") + "relation " +
+                LockedTableName(wait, snapshot) + ";";
+    }
+    detail += (i == 0 ? " blocked by process " : " is blocked by process ") +
+              std::to_string(wait.cycle[(i + 1) % wait.cycle.size()]) + ".";
+  }
+  return std::move(error).WithDetail(detail);
+}
+
 SqlStatus Serialization(const Status& status, const txn::Txn& txn,
                         const catalog::CatalogSnapshot* snapshot) {
   SqlStatus error("40001", "could not serialize access due to concurrent update");
@@ -45,6 +73,11 @@ SqlStatus Serialization(const Status& status, const txn::Txn& txn,
   if (!conflict.has_value()) {
     if (!status.message().empty()) error.set_detail(status.message());
     return error;
+  }
+  if (conflict->prefix.keyspace == wire::Keyspace::kUser && locks::IsLockMarker(conflict->key)) {
+    return std::move(error).WithDetail(
+        "Table " + LockedTableName(*conflict, snapshot) +
+        " was locked or its definition was changed by another transaction.");
   }
   if (LostRead(*conflict)) {
     error = SqlStatus(
@@ -120,11 +153,12 @@ sql::SqlStatus FromTxn(const Status& status, const txn::Txn& txn,
     case txn::FailureKind::kStaleStatement:
       return Serialization(status, txn, snapshot);
     case txn::FailureKind::kDeadlock:
-      return SqlStatus("40P01", "deadlock detected")
-          .WithDetail("Sessions of this writer wait for each other's row locks.")
-          .WithHint("Run the transaction again.");
+      return Deadlock(txn, snapshot);
     case txn::FailureKind::kLockNotAvailable:
-      return SqlStatus("55P03", status.message());
+      return SqlStatus("55P03",
+                       txn.conflict() && status.message().ends_with("relation")
+                           ? status.message() + " " + LockedTableName(*txn.conflict(), snapshot)
+                           : status.message());
     case txn::FailureKind::kTooLarge:
       return SqlStatus("54000", status.message())
           .WithHint(

@@ -1,10 +1,10 @@
 // The top of an execution: streaming for what only reads, run-to-the-end with its two reasons to
 // run again for what changes or locks rows.
-#include "writer-node/catalog/encoding.h"
 #include "writer-node/executor/dml.h"
 #include "writer-node/executor/point_keys.h"
 #include "writer-node/executor/spool.h"
 #include "writer-node/executor/state.h"
+#include "writer-node/txn/restart_scope.h"
 
 namespace borealis::executor {
 
@@ -81,14 +81,22 @@ struct Execution::Impl {
   SqlStatus RunWithTurns() {
     // Whether the items of a WITH have written does not show in the statement's answer.
     const bool answer_tells = !plan->modifying_ctes;
-    start_local = state.context.auto_commit && plan->point_access_only && answer_tells;
+    // A local start certifies what was read, so FOR KEY SHARE would lose to any update.
+    const bool locks_only =
+        state.txn().waits() && !plan->read_only && plan->command == planner::CommandKind::kSelect;
+    start_local =
+        state.context.auto_commit && plan->point_access_only && answer_tells && !locks_only;
     state.txn().BeginStatement(
         {.start_local = start_local, .ask_ahead = ask_ahead, .begun = state.context.begun});
+    txn::RestartScope scope(&state.txn(), state.context.auto_commit);
     for (int turn = 0; turn < kTurnsMax; turn++) {
-      SqlStatus status = RunOnce();
+      scope.BeginTurn();
+      SqlStatus status = AwaitLocks(&scope, RunOnce());
       if (state.txn().failure() == txn::FailureKind::kStaleStatement && !status.ok()) {
         // A new snapshot also in repeatable read: the old one is this statement's own.
         state.txn().RestartStatement();
+        // Lock queues are fair, so a statement that waits in them need not give up.
+        if (state.txn().waits()) --turn;
         continue;
       }
       const bool nothing = answer_tells && state.rows_affected == 0 && rows.empty();
@@ -116,6 +124,14 @@ struct Execution::Impl {
         .WithHint("Run the transaction again.");
   }
 
+  // An error that follows from what was read stands only once the rows are locked and unchanged.
+  SqlStatus AwaitLocks(txn::RestartScope* scope, SqlStatus status) {
+    const bool interrupted = !status.ok() && status.sqlstate().starts_with("57");
+    if (interrupted || state.txn().failure() != txn::FailureKind::kNone) return status;
+    const Status settled = scope->Settle();
+    return settled.ok() ? status : state.TxnError(settled);
+  }
+
   // A statement that found nothing to do leaves nothing behind that would have to be certified.
   SqlStatus Settle(SqlStatus status) {
     if (status.ok()) state.txn().RollbackTo(savepoint);
@@ -129,7 +145,9 @@ struct Execution::Impl {
     const bool all = state.txn().RecordsReads();
     if (plan->read_only && !all) return {};
     for (const catalog::TablePtr& table : all ? plan->dependencies : plan->accessed) {
-      Status status = state.txn().AddRead(catalog::TableKey(table->id));
+      const bool may_change = plan->modifying_ctes || (MainDmlNode(*plan) != nullptr &&
+                                                       MainDmlNode(*plan)->table->id == table->id);
+      Status status = state.txn().UseDefinition(table->id, may_change);
       if (!status.ok()) return state.TxnError(status);
     }
     return {};
@@ -141,8 +159,11 @@ struct Execution::Impl {
     state.ResetForTurn();
     SQL_RETURN_IF_ERROR(RecordTables());
     state.certify_reads = start_local && !ask_ahead && !state.txn().snapshot_is_strong();
-    state.locked_target = PointTarget(*plan);
-    if (const planner::PointGet* target = PointTarget(*plan)) {
+    // With locks across writers a row is locked only if it is visible and matches, as in
+    // PostgreSQL.
+    const planner::PointGet* target = state.txn().waits() ? nullptr : PointTarget(*plan);
+    state.locked_target = target;
+    if (target != nullptr) {
       SQL_ASSIGN_OR_RETURN(std::vector<Bytes> keys, PointKeys(&state, *target));
       for (const Bytes& key : keys) {
         auto locked = state.txn().Lock(key, TargetLock(*plan));

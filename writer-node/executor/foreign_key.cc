@@ -11,6 +11,11 @@
 namespace borealis::executor {
 namespace {
 
+Status UseReachedTable(txn::Txn* txn, const catalog::TableDescriptor& table, bool may_change) {
+  RETURN_IF_ERROR(txn->LockReachedTable(table.id, wire::LockKind::kRowShare));
+  return txn->UseDefinition(table.id, may_change);
+}
+
 bool HasNullValue(const Row& values) {
   return std::any_of(values.begin(), values.end(), [](const Datum& d) { return d.is_null(); });
 }
@@ -111,7 +116,7 @@ std::vector<KeyRange> ForeignKey::RangesOf(const catalog::IndexDescriptor& index
 SqlStatus ForeignKey::ForEachChild(Side side, const std::vector<Row>& keys, bool whole_rows,
                                    const ChildVisitor& visit) const {
   if (keys.empty()) return {};
-  SQL_RETURN_IF_ERROR(state_->TxnError(catalog::Catalog::UseTable(&state_->txn(), *child_)));
+  SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&state_->txn(), *child_, whole_rows)));
   std::unordered_map<Bytes, size_t> wanted;
   for (size_t i = 0; i < keys.size(); ++i) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
@@ -182,22 +187,19 @@ SqlStatus ForeignKey::MissingParent(const Row& reference) const {
 SqlStatus ForeignKey::CheckReferences(const std::vector<Row>& references,
                                       bool rows_may_be_gone) const {
   txn::Txn& txn = state_->txn();
-  SQL_RETURN_IF_ERROR(state_->TxnError(catalog::Catalog::UseTable(&txn, *parent_)));
+  SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&txn, *parent_, /*may_change=*/false)));
   std::multimap<Bytes, size_t> by_key;  // locks are taken in the order of the keys
   for (size_t i = 0; i < references.size(); ++i) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     if (auto key = ParentKey(Side::kChild, references[i])) by_key.emplace(std::move(*key), i);
   }
   std::vector<Bytes> keys;
-  for (const auto& [key, i] : by_key) {
-    SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    SQL_RETURN_IF_ERROR(state_->TxnError(txn.Lock(key, txn::AccessKind::kKeyShare).status()));
-    keys.push_back(key);
-  }
+  keys.reserve(by_key.size());
+  for (const auto& [key, i] : by_key) keys.push_back(key);
   // Only whether the entry is there counts, and KEY SHARE protects just that: a READ would also
   // lose against a parent's update that leaves the key alone. Where the lock is undone, by an error
   // or ROLLBACK TO, a READ stays (Txn::RollbackTo).
-  const auto exists = txn.Exist(keys, txn::ReadRecord::kByCaller);
+  const auto exists = txn.LockParentKeys(keys);
   if (!exists.ok()) return state_->TxnError(exists.status());
   std::vector<bool> present(references.size());
   size_t at = 0;

@@ -160,8 +160,6 @@ SqlStatus TableWriter::RemoveOldKeys(const Step& step) {
   return {};
 }
 
-// Locks first and looks second: whoever held a lock has ended then, and a snapshot that is taken
-// only now sees what it left.
 SqlStatus TableWriter::RequireFree(std::span<const RowChange> changes,
                                    const std::vector<Step>& steps) {
   std::vector<Bytes> keys;
@@ -178,13 +176,8 @@ SqlStatus TableWriter::RequireFree(std::span<const RowChange> changes,
     }
   }
   if (keys.empty()) return {};
-  txn::Txn& txn = state_->txn();
-  for (size_t i = 0; i < keys.size(); ++i) {
-    current_ = owners[i].first;
-    SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    SQL_RETURN_IF_ERROR(state_->TxnError(txn.Lock(keys[i], txn::AccessKind::kUpdate).status()));
-  }
-  const auto stored = txn.Exist(keys);
+  current_ = owners[0].first;
+  const auto stored = state_->txn().ClaimUniqueKeys(keys);
   if (!stored.ok()) return state_->TxnError(stored.status());
   std::unordered_set<std::string_view> seen;
   for (size_t i = 0; i < keys.size(); ++i) {

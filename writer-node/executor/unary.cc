@@ -182,7 +182,7 @@ class LockRowsOp final : public Operator {
         if (key.back().is_null()) return sql::InternalError("a row to be locked has no key");
       }
       Bytes bytes = state_->codec(target.table).primary().KeyOfValues(key);
-      auto locked = state_->txn().Lock(bytes, KindOf(target.strength), PolicyOf(target.wait));
+      auto locked = state_->txn().LockRow(bytes, KindOf(target.strength), PolicyOf(target.wait));
       if (!locked.ok()) return state_->TxnError(locked.status());
       if (!*locked) return false;
     }

@@ -116,6 +116,7 @@ struct LockStmt final : Statement {
   LockStmt() : Statement(StatementKind::kLock) {}
   std::vector<RelationName> tables;
   int mode = 1;  // as PostgreSQL numbers them: 1 ACCESS SHARE to 8 ACCESS EXCLUSIVE
+  bool nowait = false;
 };
 
 struct CheckpointStmt final : Statement {

@@ -40,6 +40,7 @@ StatementPtr ConvertLock(const ::LockStmt* node) {
     out->tables.push_back(ConvertRelation(relation));
   });
   out->mode = node->mode;
+  out->nowait = node->nowait;
   return out;
 }
 

@@ -26,6 +26,16 @@ AdvisoryLocks::Name AdvisoryLocks::NameOf(const sql::AdvisoryLock& lock) const {
   return name;
 }
 
+sql::AdvisoryLock AdvisoryLocks::Parse(ByteView object, catalog::Oid* database) {
+  ByteReader in(object);
+  in.U8();
+  sql::AdvisoryLock lock;
+  lock.two_keys = in.U8() == 2;
+  lock.key = static_cast<int64_t>(in.U64());
+  *database = in.left() > 0 ? in.U32() : catalog::kDefaultDatabaseOid;
+  return lock;
+}
+
 void AdvisoryLocks::Count(const sql::AdvisoryLock& lock, const Name& name, Held* held) {
   if (!lock.of_transaction) {
     ++held->of_session;

@@ -24,6 +24,11 @@ class AdvisoryLocks {
   AdvisoryLocks(storage_client::Storage* storage, uint64_t session)
       : storage_(storage), session_(session) {}
 
+  // Returns the key that an object of the members' lock table stands for, and sets its database.
+  static sql::AdvisoryLock Parse(ByteView object, catalog::Oid* database);
+
+  uint64_t session() const { return session_; }
+
   // Locks of different databases do not conflict. Requires that none is held.
   void set_database(catalog::Oid database) { database_ = database; }
 

@@ -132,6 +132,19 @@ sql::SqlStatus Session::WithSequence(const std::string& name, const std::functio
 
 sql::SqlResult<int64_t> Session::NextVal(uint32_t oid) {
   SQL_ASSIGN_OR_RETURN(catalog::SequencePtr sequence, SequenceByOid(oid, kNextValPrivileges));
+  if (txn::Txn* running = block_.txn(); running != nullptr && running->waits()) {
+    const env::Duration waited = running->lock_wait();
+    const Status locked = running->LockTable(sequence->id, wire::LockKind::kRowExclusive);
+    SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *running, nullptr));
+    if (waited != running->lock_wait()) {  // for ALTER SEQUENCE
+      SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr now, StrongCatalog());
+      if (const auto altered = now->FindSequenceByOid(oid)) sequence = altered;
+    }
+  }
+  if (const auto again = block_.txn() != nullptr ? block_.txn()->RedrawValue(oid) : std::nullopt) {
+    last_sequence_ = oid;
+    return sequence_values_[oid] = *again;
+  }
   if (block_.read_only() && block_.state() != IdleState()) {
     return SqlStatus("25006", "cannot execute nextval() in a read-only transaction");
   }
@@ -157,6 +170,7 @@ sql::SqlResult<int64_t> Session::NextVal(uint32_t oid) {
     ASSIGN_OR_RETURN(value, services_.catalog->NextVal(block_.txn(), *sequence));
     return Status::Ok();
   }));
+  if (block_.txn() != nullptr) block_.txn()->NoteDrawnValue(oid, value);
   sequence_values_[oid] = value;
   last_sequence_ = oid;
   return value;
@@ -197,6 +211,7 @@ sql::SqlStatus Session::SetVal(uint32_t oid, int64_t value, bool is_called) {
   SQL_RETURN_IF_ERROR(WithSequence(sequence->name, [&] {
     return services_.catalog->SetVal(block_.txn(), *sequence, value, is_called);
   }));
+  if (block_.txn() != nullptr) block_.txn()->NoteSequenceSet();
   if (is_called) {
     sequence_values_[oid] = value;
     last_sequence_ = oid;

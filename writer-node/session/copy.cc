@@ -5,6 +5,7 @@
 #include "writer-node/planner/planner.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
+#include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
 namespace {
@@ -117,6 +118,9 @@ sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound->statement)));
   SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *catalog));
   SQL_RETURN_IF_ERROR(CheckReadOnly(*plan));
+  SetLockTimeouts(settings_, block_.txn());
+  SQL_ASSIGN_OR_RETURN(const bool waited, LockPlanTables(block_.txn(), *plan, *catalog));
+  if (waited) return RunCopy(stmt, query, outcome);
   CopyTransfer transfer(*this, connection_, std::move(plan),
                         MakeExecContext(catalog, nullptr, false));
   const sql::SqlResult<uint64_t> rows = stmt.from ? transfer.Receive(std::move(*bound))

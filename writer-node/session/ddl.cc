@@ -2,6 +2,7 @@
 
 #include "writer-node/session/ddl_host.h"
 #include "writer-node/session/session.h"
+#include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
 
@@ -10,7 +11,20 @@ sql::SqlStatus ExecuteDdl(StatementContext& context, const parser::Statement& st
   SQL_RETURN_IF_ERROR(context.BeginCatalogChange().status());
   txn::Txn* txn = context.txn();
   const txn::Savepoint savepoint = txn->SetSavepoint();
-  sql::SqlStatus status = ddl::Execute(context.Hooks<DdlHost>(), statement, text, tag);
+  SetLockTimeouts(context.settings(), txn);
+  DdlHost& host = context.Hooks<DdlHost>();
+  sql::SqlStatus status;
+  // Each turn ends with one more table locked, so there is a last one.
+  for (bool again = false;; again = true) {
+    host.BeginTurn(again);
+    status = ddl::Execute(host, statement, text, tag);
+    if (status.ok() || !txn->waits() || txn->failure() != txn::FailureKind::kStaleStatement ||
+        txn->conflict().has_value()) {
+      break;
+    }
+    txn->RestartStatementAt(savepoint);
+  }
+  host.BeginTurn(false);
   if (!status.ok() && txn->active()) txn->RollbackTo(savepoint);
   return status;
 }

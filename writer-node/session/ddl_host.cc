@@ -12,7 +12,13 @@ binder::BindOptions DdlHost::BindOptionsFor(const catalog::SnapshotPtr& catalog,
   return context_.BindOptionsFor(catalog, text);
 }
 
+void DdlHost::BeginTurn(bool again) {
+  again_ = again;
+  if (!again) notices_.clear();
+}
+
 void DdlHost::Notice(std::string sqlstate, std::string message, std::string detail) {
+  if (!notices_.insert(message).second && again_) return;
   context_.Notice(std::move(sqlstate), std::move(message), std::move(detail));
 }
 

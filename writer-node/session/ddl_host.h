@@ -2,6 +2,7 @@
 // objects to the session and its transactions.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,8 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
   explicit DdlHost(StatementContext& context) : context_(context) {}
 
   const std::string& temporary_schema() const { return temporary_schema_; }
+  // A statement that runs again after a wait for a lock does not repeat its notices.
+  void BeginTurn(bool again);
 
   txn::Txn* txn() override { return context_.txn(); }
   catalog::Catalog* catalog() override { return context_.services().catalog; }
@@ -42,6 +45,8 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
   std::string temporary_schema_;  // empty until it is claimed
   catalog::Oid database_ = 0;     // of the temporary schema
   bool has_on_commit_actions_ = false;
+  std::set<std::string> notices_;  // of the running statement
+  bool again_ = false;
 };
 
 }  // namespace borealis::session

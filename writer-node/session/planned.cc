@@ -12,6 +12,7 @@
 #include "writer-node/session/access/plan_privileges.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
+#include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
 namespace {
@@ -261,7 +262,7 @@ sql::SqlStatus Session::StartPlanned(Portal* portal, bool auto_commit) {
   SQL_RETURN_IF_ERROR(CancelStatus());
   SQL_RETURN_IF_ERROR(KeepStreamingPortals(portal));
   txn::Txn* txn = block_.txn();
-  txn->set_lock_timeout(std::chrono::milliseconds(settings_.Int(SettingId::kLockTimeout)));
+  SetLockTimeouts(settings_, txn);
   // In read committed the statement before has left its snapshot behind.
   txn->BeginStatement();
   block_.set_has_queried();
@@ -276,6 +277,12 @@ sql::SqlStatus Session::StartPlanned(Portal* portal, bool auto_commit) {
   for (int turn = 0; turn < kCatalogTurnsMax; ++turn) {
     SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan, PlanPortal(portal, auto_commit, &choice));
     if (plan == nullptr) continue;
+    SQL_ASSIGN_OR_RETURN(const bool waited, LockPlanTables(txn, *plan, *choice.snapshot));
+    if (waited) {
+      --turn;  // it holds one more lock, so this ends
+      SQL_RETURN_IF_ERROR(UseExactCatalog(&choice));
+      continue;
+    }
     SQL_ASSIGN_OR_RETURN(const bool started, StartPlan(portal, plan, auto_commit, &choice));
     if (started) return {};
   }

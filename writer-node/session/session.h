@@ -19,6 +19,7 @@
 #include "writer-node/pgwire/connection.h"
 #include "writer-node/session/advisory_locks.h"
 #include "writer-node/session/cursor_position.h"
+#include "writer-node/session/lock_views.h"
 #include "writer-node/session/plan_cache.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/settings.h"
@@ -73,7 +74,7 @@ struct Portal {
   bool literals_failed = false;  // that query has no plan, or one with other parameter types
 };
 
-class Session final : private sql::SessionContext, private StatementContext {
+class Session final : public sql::SessionContext, private StatementContext, public LockViews {
  public:
   Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, int32_t pid,
           int32_t secret);

@@ -23,6 +23,8 @@ enum class SettingId : uint8_t {
   kDateStyle,
   kDefaultTransactionDeferrable,
   kDefaultTransactionIsolation,
+  kDeadlockTimeout,
+  kLocks,
   kDefaultTransactionReadOnly,
   kExtraFloatDigits,
   kIdleInTransactionSessionTimeout,

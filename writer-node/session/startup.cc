@@ -64,6 +64,7 @@ NamedValues StoredSettings(const catalog::DatabaseDescriptor& database,
   NamedValues all;
   if (database.oid == catalog::kDefaultDatabaseOid) {
     all.push_back({"default_transaction_isolation", "repeatable read"});  // as in release 0.1
+    all.push_back({"borealis.locks", "optimistic"});
   }
   all.insert(all.end(), database.settings.begin(), database.settings.end());
   for (const catalog::Oid scope : {catalog::Oid{0}, database.oid}) {

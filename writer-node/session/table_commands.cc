@@ -1,9 +1,11 @@
 #include "writer-node/session/table_commands.h"
 
 #include <algorithm>
+#include <set>
 
 #include "writer-node/catalog/analyzer.h"
 #include "writer-node/session/access/catalog_change.h"
+#include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
 namespace {
@@ -77,36 +79,90 @@ SqlResult<std::vector<catalog::TablePtr>> TablesToMaintain(StatementContext& con
   return tables;
 }
 
-}  // namespace
+// Waits for DDL on each table, or leaves the table out with SKIP_LOCKED. No lock is kept: the
+// statistics are stored apart from the descriptor.
+SqlStatus AwaitDdl(StatementContext& context, const parser::VacuumStmt& stmt,
+                   std::vector<catalog::TablePtr>* tables) {
+  const bool skips = std::ranges::any_of(stmt.options, [](const parser::Option& option) {
+    return option.name == "skip_locked" && ParseSettingBool(option.value.value_or("on")) != false;
+  });
+  txn::Txn* txn = context.txn();
+  SetLockTimeouts(context.settings(), txn);
+  const txn::Savepoint savepoint = txn->SetSavepoint();
+  for (catalog::TablePtr& table : *tables) {
+    const Status status = txn->LockTable(table->id, wire::LockKind::kShareUpdateExclusive,
+                                         skips ? txn::WaitPolicy::kNoWait : txn::WaitPolicy::kWait);
+    if (skips && txn->failure() == txn::FailureKind::kLockNotAvailable) {
+      context.Warn("55P03", std::string("skipping ") + (stmt.vacuum ? "vacuum" : "analyze") +
+                                " of " + InQuotes(table->name) + " --- lock not available");
+      table = nullptr;
+    } else {
+      SQL_RETURN_IF_ERROR(executor::FromTxn(status, *txn, nullptr));
+    }
+    txn->RollbackTo(savepoint);
+  }
+  std::erase(*tables, nullptr);
+  return {};
+}
 
-// The modes up to ROW EXCLUSIVE block no reader and no writer; they only keep the definition from
-// changing. The snapshot does that for a transaction that reads, and certification for one that
-// writes.
-SqlStatus ExecuteLock(StatementContext& context, const parser::LockStmt& stmt) {
-  context.txn()->BeginStatement();
-  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, context.ExactCatalog());
-  const catalog::RoleAccess access(*snapshot, context.current_role());
+// Locks a table, or a view and all that it reads, which its owner must be allowed to lock.
+SqlStatus LockWithSources(txn::Txn* txn, const catalog::CatalogSnapshot& snapshot,
+                          const catalog::TableDescriptor& table, catalog::Oid role,
+                          const parser::LockStmt& stmt, std::set<TableId>* seen) {
   uint32_t sufficient =
       catalog::kUpdatePrivilege | catalog::kDeletePrivilege | catalog::kTruncatePrivilege;
   if (stmt.mode == kAccessShareMode) sufficient = catalog::kSelectPrivilege;
   if (stmt.mode == kRowExclusiveMode) sufficient |= catalog::kInsertPrivilege;
+  if ((catalog::RoleAccess(snapshot, role).On(table) & sufficient) == 0) {
+    return catalog::PermissionDenied(catalog::RelationKindName(table.kind), table.name);
+  }
+  if (table.is_virtual || !seen->insert(table.id).second) return {};
+  const auto kind =
+      static_cast<wire::LockKind>(static_cast<int>(wire::LockKind::kAccessShare) + stmt.mode - 1);
+  const Status status = txn->LockTable(
+      table.id, kind, stmt.nowait ? txn::WaitPolicy::kNoWait : txn::WaitPolicy::kWait,
+      table.has_storage() ? table.primary.id : IndexId());
+  SQL_RETURN_IF_ERROR(executor::FromTxn(status, *txn, &snapshot));
+  if (!txn->waits()) SQL_RETURN_IF_BASE_ERROR(catalog::Catalog::UseTable(txn, table));
+  for (const catalog::ViewRelation& relation : table.view.relations) {
+    const catalog::TablePtr source = snapshot.FindTableByOid(relation.oid);
+    if (source == nullptr || source->kind == catalog::RelationKind::kMaterializedView) continue;
+    SQL_RETURN_IF_ERROR(LockWithSources(txn, snapshot, *source, table.owner, stmt, seen));
+  }
+  return {};
+}
+
+SqlStatus LockNamedTables(StatementContext& context, const parser::LockStmt& stmt) {
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, context.ExactCatalog());
+  std::set<TableId> seen;
   for (const parser::RelationName& name : stmt.tables) {
     SQL_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindNamedTable(context, snapshot, name));
     if (table == nullptr || table->kind == catalog::RelationKind::kMaterializedView) {
       return {"42809", "cannot lock relation " + InQuotes(name.name)};
     }
-    if ((access.On(*table) & sufficient) == 0) {
-      return catalog::PermissionDenied(catalog::RelationKindName(table->kind), table->name);
-    }
-    if (table->is_virtual || context.block().read_only()) continue;
-    SQL_RETURN_IF_BASE_ERROR(catalog::Catalog::UseTable(context.txn(), *table));
+    SQL_RETURN_IF_ERROR(
+        LockWithSources(context.txn(), *snapshot, *table, context.current_role(), stmt, &seen));
   }
-  if (stmt.mode <= kRowExclusiveMode) return {};
-  constexpr const char* kModes[] = {"SHARE UPDATE EXCLUSIVE", "SHARE", "SHARE ROW EXCLUSIVE",
-                                    "EXCLUSIVE", "ACCESS EXCLUSIVE"};
-  return sql::FeatureNotSupported(std::string("LOCK TABLE in ") +
-                                  kModes[stmt.mode - kRowExclusiveMode - 1] + " mode")
-      .WithHint("Use pg_advisory_xact_lock(), which waits across all writers.");
+  return {};
+}
+
+}  // namespace
+
+// After a wait a name may stand for another table. As in PostgreSQL the statement does not fix the
+// snapshot of repeatable read, so the first query sees what the lock's last holder committed.
+SqlStatus ExecuteLock(StatementContext& context, const parser::LockStmt& stmt) {
+  txn::Txn* txn = context.txn();
+  const bool had_snapshot = static_cast<bool>(txn->snapshot());
+  txn->BeginStatement();
+  SetLockTimeouts(context.settings(), txn);
+  const txn::Savepoint savepoint = txn->SetSavepoint();
+  SQL_RETURN_IF_ERROR(LockNamedTables(context, stmt));
+  while (txn->AdvanceSnapshot()) {
+    txn->RestartStatementAt(savepoint);
+    SQL_RETURN_IF_ERROR(LockNamedTables(context, stmt));
+  }
+  if (!had_snapshot) txn->DropSnapshot();
+  return {};
 }
 
 // The members remove old versions by themselves, so VACUUM has nothing to do.
@@ -118,8 +174,9 @@ SqlStatus ExecuteVacuum(StatementContext& context, const parser::VacuumStmt& stm
   }
   context.txn()->BeginStatement();
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, context.ExactCatalog());
-  SQL_ASSIGN_OR_RETURN(const std::vector<catalog::TablePtr> tables,
+  SQL_ASSIGN_OR_RETURN(std::vector<catalog::TablePtr> tables,
                        TablesToMaintain(context, snapshot, stmt));
+  if (context.txn()->waits()) SQL_RETURN_IF_ERROR(AwaitDdl(context, stmt, &tables));
   const bool analyze =
       !stmt.vacuum || std::ranges::any_of(stmt.options, [](const parser::Option& option) {
         return option.name == "analyze" &&

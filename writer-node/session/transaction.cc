@@ -61,6 +61,8 @@ SqlStatus TransactionBlock::Start(State state) {
   options.quorum_wait = std::chrono::milliseconds(settings_->Int(SettingId::kQuorumWait));
   options.lock_timeout = std::chrono::milliseconds(settings_->Int(SettingId::kLockTimeout));
   options.bytes_max = static_cast<size_t>(settings_->Int(SettingId::kBytesMax)) * 1024;
+  options.session = locks_->session();
+  options.waits = settings_->Text(SettingId::kLocks) == "wait";
   options.min_version = last_commit_;
   txn_ = txns_->Begin(options);
   started_ = clock_->Wall();

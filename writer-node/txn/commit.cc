@@ -1,13 +1,14 @@
 // From a transaction's accesses to its commit request, and from the verdict to its result.
 #include <algorithm>
 
+#include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
 #include "writer-node/txn/write_buffer.h"
 
 namespace borealis::txn {
 
 bool Txn::needs_certification() const {
-  return buffer_->needs_certification();
+  return buffer_->needs_certification() || (locker_ != nullptr && locker_->HoldsDdlLock());
 }
 
 bool Txn::has_writes() const {
@@ -51,6 +52,7 @@ void Txn::BuildRequest(wire::RequestBuilder* builder) const {
 }
 
 void Txn::AddReadSet(wire::RequestBuilder* builder) const {
+  AddTableLocks(builder);
   for (const auto& [start, range] : reads_.ranges()) {
     if (range.end != wire::KeyAfter(start)) {
       builder->AddReadRange(start, range.end, Version(range.base));
@@ -139,6 +141,10 @@ Result<CommitResult> Txn::Commit() {
     Rollback();
     return CommitResult{};
   }
+  if (const Status locked = CheckLocksAtCommit(); !locked.ok()) {
+    Rollback();
+    return locked;
+  }
   ForgetUndo();
   buffer_->ResolvePending(manager_->storage_->local_version());
   EndStatementReads();
@@ -150,6 +156,9 @@ Result<CommitResult> Txn::Commit() {
   const Result<CommitResult> result =
       buffer_->bytes() > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
   if (result.ok()) CountWrites();
+  if (result.ok() && options_.session != 0 && manager_->observer_ != nullptr) {
+    manager_->observer_->OnCommit(options_.session, *result);
+  }
   End(result.ok() ? result->version : Version());
   // Who won is for the DETAIL only and may have to be read: nobody waits for our locks meanwhile.
   if (conflict_ && conflict_->winner) {

@@ -48,8 +48,8 @@ void Txn::CertifyReadsOf(TableId table) {
   }
 }
 
-void Txn::CertifyReadsOfAlteredTables() {
-  std::vector<TableId> tables = certified_tables_;
+std::vector<TableId> Txn::AlteredTables() const {
+  std::vector<TableId> tables;
   if (system_writes_ != 0) {
     const Bytes prefix =
         wire::MakeKeyPrefix(wire::Keyspace::kSystem, kDescriptorsTable, IndexId(1));
@@ -57,6 +57,13 @@ void Txn::CertifyReadsOfAlteredTables() {
       tables.emplace_back(ByteReader(wire::KeySuffix(key)).U32BE());
     });
   }
+  std::erase_if(tables, [this](TableId table) { return AltersBesideWriters(table); });
+  return tables;
+}
+
+void Txn::CertifyReadsOfAlteredTables() {
+  std::vector<TableId> tables = AlteredTables();
+  tables.insert(tables.end(), certified_tables_.begin(), certified_tables_.end());
   for (const TableId table : tables) {
     const Bytes first = wire::MakeKeyPrefix(wire::Keyspace::kUser, table, IndexId(0));
     for (auto it = fetched_.ranges().lower_bound(first);

@@ -4,6 +4,7 @@
 
 #include "common/env/fiber.h"
 #include "writer-node/txn/in_slices.h"
+#include "writer-node/txn/locker.h"
 #include "writer-node/txn/write_buffer.h"
 
 namespace borealis::txn {
@@ -33,6 +34,7 @@ Txn::Txn(TxnManager* manager, const TxnOptions& options)
       options_(options),
       buffer_(std::make_unique<WriteBuffer>(manager->workspace(), options.buffer_bytes)) {
   manager_->active_.emplace(this, TxnManager::Active());
+  if (options_.session != 0 || options_.waits) locker();
 }
 
 Txn::~Txn() {
@@ -45,6 +47,11 @@ spill::Workspace* Txn::workspace() const {
 
 Status Txn::Fail(FailureKind kind, Code code, std::string message) {
   failure_ = kind;
+  const bool contention = kind == FailureKind::kSerialization || kind == FailureKind::kDeadlock ||
+                          kind == FailureKind::kLockNotAvailable;
+  if (contention && conflict_ && options_.session != 0 && manager_->observer_ != nullptr) {
+    manager_->observer_->OnConflict(options_.session, kind, *conflict_);
+  }
   return Status(code, std::move(message));
 }
 
@@ -71,12 +78,14 @@ void Txn::BeginStatement(const StatementOptions& options) {
   if (options.begun && snapshot_statement_ == statement_) ++snapshot_statement_;
   ++statement_;
   failure_ = FailureKind::kNone;
+  conflict_.reset();
   skipped_changed_ = false;
   start_local_ = options.start_local;
   asked_ = nullptr;
   statement_start_ = buffer_->position();
   EndStatementReads();
   manager_->locks_.ResetCancel(owner_.get());
+  if (locker_ != nullptr) locker_->BeginStatement(/*nested=*/scopes_.open > 0);
   if (options_.isolation == Isolation::kReadCommitted && keep_snapshot_ == 0) {
     has_snapshot_ = snapshot_strong_ = false;
   }
@@ -98,6 +107,7 @@ bool Txn::ShouldAskAhead() const {
 }
 
 Status Txn::TakeSnapshot() {
+  RETURN_IF_ERROR(AwaitLocks());
   if (start_local_) {
     snapshot_ = manager_->storage_->local_version();
     snapshot_strong_ = false;
@@ -110,10 +120,8 @@ Status Txn::TakeSnapshot() {
     ASSIGN_OR_RETURN(snapshot_, manager_->storage_->ReadIndex(options_.quorum_wait));
     snapshot_strong_ = true;
   }
-  has_snapshot_ = had_snapshot_ = true;
-  snapshot_too_old_ = false;
-  snapshot_statement_ = statement_;
-  manager_->active_[this] = {snapshot_, std::nullopt};
+  had_snapshot_ = true;
+  MoveSnapshot(std::max(snapshot_, LockVersion()));
   buffer_->ResolvePending(snapshot_);
   return Status::Ok();
 }
@@ -122,17 +130,29 @@ Result<Version> Txn::EnsureSnapshot() {
   BOREALIS_CHECK(active_);
   RETURN_IF_ERROR(buffer_->status());
   if (!has_snapshot_) RETURN_IF_ERROR(TakeSnapshot());
+  if (scopes_.open == 0) RETURN_IF_ERROR(AwaitLocks());
   if (snapshot_too_old_) return Status(Code::kBelowHorizon, "snapshot too old");
   return snapshot_;
 }
 
+void Txn::RestartStatementAt(Savepoint savepoint) {
+  statement_start_ = savepoint;
+  RestartStatement();
+}
+
 void Txn::RestartStatement() {
+  // A grant has named a version that is new enough, so no ReadIndex is needed.
+  const bool advances = failure_ == FailureKind::kStaleStatement && waits() && has_snapshot_ &&
+                        LockVersion() > snapshot_;
   UndoTo(statement_start_, /*keep_locks=*/true, /*keep_reads=*/false);
+  // A savepoint that is set later must come after the locks that are kept.
+  if (locker_ != nullptr && locker_->KeepFrom(statement_start_)) OnUndo([] {});
   statement_reads_.Clear();
   statement_fetched_.Clear();
   failure_ = FailureKind::kNone;
   conflict_.reset();
   skipped_changed_ = false;
+  if (advances) return MoveSnapshot(std::max(LockVersion(), manager_->storage_->local_version()));
   start_local_ = false;
   has_snapshot_ = snapshot_strong_ = false;
 }
@@ -151,12 +171,8 @@ Result<Txn::StrongCheck> Txn::EnsureStrong() {
     return StrongCheck::kStands;
   }
   RestartStatement();
-  snapshot_ = strong;
-  snapshot_strong_ = true;
-  has_snapshot_ = had_snapshot_ = true;
-  snapshot_too_old_ = false;
-  snapshot_statement_ = statement_;
-  manager_->active_[this] = {snapshot_, std::nullopt};
+  snapshot_strong_ = had_snapshot_ = true;
+  MoveSnapshot(std::max(strong, LockVersion()));
   return StrongCheck::kRunAgain;
 }
 
@@ -358,7 +374,9 @@ Result<bool> Txn::Lock(ByteView key, AccessKind mode, WaitPolicy policy) {
   BOREALIS_CHECK(wire::IsLock(mode));
   RETURN_IF_ERROR(CheckWritable());
   if (key.size() > wire::kKeyBytesMax) return InvalidArgument("key is longer than 16 KiB");
-  LockTable& locks = manager_->locks_;
+  if (WaitsFor(key)) return LockAcrossWriters(key, mode, policy, /*protect=*/false);
+  RETURN_IF_ERROR(LockTableOf(key, wire::LockKind::kRowShare));
+  txn::LockTable& locks = manager_->locks_;
   const bool had = locks.Holds(owner_.get(), key, mode) || HoldsImplicitly(key, mode);
   if (!had) {
     MakeOthersLocksExplicit(key);
@@ -407,8 +425,12 @@ Status Txn::Write(ByteView key, wire::Op op, ByteView value, AccessKind kind) {
     return Fail(FailureKind::kTooLarge, Code::kResourceExhausted, "a row is longer than 64 MiB");
   }
   BOREALIS_CHECK(kind >= AccessKind::kNoKeyUpdate && kind != AccessKind::kRead);
+  RETURN_IF_ERROR(LockTableOf(key, wire::LockKind::kRowExclusive));
   const size_t saved = buffer_->position();
-  if (kind != AccessKind::kWriteUnchecked) RETURN_IF_ERROR(Lock(key, kind).status());
+  if (kind != AccessKind::kWriteUnchecked) {
+    const bool exists = op == wire::Op::kDelete || kind == AccessKind::kNoKeyUpdate;
+    RETURN_IF_ERROR((exists ? LockRow(key, kind, WaitPolicy::kWait) : Lock(key, kind)).status());
+  }
   const auto write = [&](KeyAccess* access) {
     access->base_of(kind) = std::min(access->base_of(kind), BaseNow());
     // A key once written checked stays so: the stronger kind carries the write.
@@ -492,12 +514,14 @@ Savepoint Txn::SetSavepoint() {
 void Txn::RollbackTo(Savepoint savepoint) {
   BOREALIS_CHECK(active_ && savepoint <= buffer_->position());
   UndoTo(savepoint, /*keep_locks=*/false, /*keep_reads=*/true);
+  if (locker_ != nullptr) locker_->ReleaseFrom(savepoint);
   statement_start_ = std::min(statement_start_, buffer_->position());
   failure_ = FailureKind::kNone;
 }
 
 void Txn::ForgetUndo() {
   buffer_->ForgetUndo();
+  if (locker_ != nullptr) locker_->KeepAll();
   statement_start_ = 0;
 }
 
@@ -525,6 +549,8 @@ void Txn::End(Version committed) {
   active_ = false;
   manager_->active_.erase(this);
   std::erase(manager_->implicit_holders_, this);
+  if (locker_ != nullptr) locker_->set_committed(committed);
+  locker_.reset();
   env::Loop* const loop = LoopOfFiber();
   const bool many = LockTable::HeldKeys(*owner_) > kSlice;
   if (committed > manager_->storage_->local_version()) {
@@ -545,6 +571,7 @@ void Txn::End(Version committed) {
 
 void Txn::Cancel() {
   manager_->locks_.Cancel(owner_.get());
+  if (locker_ != nullptr) locker_->Cancel();
 }
 
 TxnId Txn::id() {

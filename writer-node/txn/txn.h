@@ -31,11 +31,16 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/env/loop.h"
+#include "common/wire/lock_messages.h"
 #include "common/wire/request.h"
 #include "writer-node/buffer_pool/buffer_pool.h"
 #include "writer-node/storage_client/storage.h"
 #include "writer-node/txn/lock_table.h"
 #include "writer-node/txn/read_set.h"
+
+namespace borealis::locks {
+struct LockAnswer;
+}  // namespace borealis::locks
 
 namespace borealis::spill {
 class Workspace;
@@ -46,6 +51,7 @@ namespace borealis::txn {
 class Locker;
 class WriteBuffer;
 struct KeyAccess;
+struct RowLockBatch;
 
 using buffer_pool::KeyValue;
 using buffer_pool::ScanPage;
@@ -71,6 +77,7 @@ struct TxnOptions {
   std::chrono::milliseconds quorum_wait{10000};
   // lock_timeout; 0 = wait for ever.
   std::chrono::milliseconds lock_timeout{0};
+  std::chrono::milliseconds deadlock_timeout{1000};
   // borealis.transaction_bytes_max: of the encoded commit request, or of all its parts, and of the
   // old values that are kept for savepoints.
   size_t bytes_max = size_t{1} << 30;
@@ -129,6 +136,10 @@ struct ConflictInfo {
   AccessKind theirs = AccessKind::kUpdate;
   TxnId winner;               // none when it left the certifier's window
   std::string winner_writer;  // name of the writer, empty when unknown
+  Version winner_version;  // where a lock's grant has told of the conflict, instead of a sequence
+  // Of a lock that was refused: its mode and, in a deadlock, the sessions that wait for each other.
+  wire::LockKind lock = wire::LockKind::kUpdate;
+  std::vector<uint64_t> cycle;
 };
 
 struct CommitResult {
@@ -141,6 +152,15 @@ using Savepoint = size_t;
 
 // The number of keys that were put or deleted, by index.
 using WriteCounts = std::map<std::pair<TableId, IndexId>, uint64_t>;
+
+// Hears of the transactions that have a session. Must not block.
+class TxnObserver {
+ public:
+  virtual ~TxnObserver() = default;
+  virtual void OnCommit(uint64_t session, const CommitResult& result) = 0;
+  // `kind` is kSerialization, kDeadlock or kLockNotAvailable.
+  virtual void OnConflict(uint64_t session, FailureKind kind, const ConflictInfo& conflict) = 0;
+};
 
 class TxnManager;
 
@@ -155,6 +175,9 @@ class Txn {
   Status SetIsolation(Isolation isolation);
   Status SetReadOnly(bool read_only);
   void set_lock_timeout(std::chrono::milliseconds timeout) { options_.lock_timeout = timeout; }
+  void set_deadlock_timeout(std::chrono::milliseconds timeout) {
+    options_.deadlock_timeout = timeout;
+  }
 
   // ---- statements and snapshots
   // Starts a statement: in read committed it gets a new snapshot at its first read.
@@ -173,6 +196,15 @@ class Txn {
   // its snapshot, so that the statement can run again under a new, strong one. Only after
   // kStaleStatement, a kRunAgain or with skipped_changed().
   void RestartStatement();
+  // Does the same from a savepoint that was set when the statement began.
+  void RestartStatementAt(Savepoint savepoint);
+  // Fails with kStaleStatement.
+  Status StaleStatement();
+  // Moves a snapshot that is this statement's own past the commits of those whose locks it has got.
+  // Returns whether it moved.
+  bool AdvanceSnapshot();
+  // Forgets the snapshot. Requires that nothing was answered from it.
+  void DropSnapshot();
   enum class StrongCheck { kStands, kRunAgain };
   // Whether a statement that only reads points gains by ask_ahead: strong, not serializable, and
   // the local version was the strong one lately (TxnManager::ShouldAskAhead). Ask once a
@@ -214,15 +246,39 @@ class Txn {
   Status RecordRead(ByteView key);
 
   // ---- accesses
-  // Takes the row lock among this writer's sessions and records the access for certification, with
-  // the snapshot of this statement as base version. `mode` is kKeyShare .. kUpdate. False: skipped
-  // (kSkipLocked).
+  // Takes the row lock and records the access for certification, with the snapshot of this
+  // statement as base version. `mode` is kKeyShare .. kUpdate. False: skipped (kSkipLocked). The
+  // lock holds among this writer's sessions or, if waits(), among all; it may then come later
+  // (restart_scope.h).
   Result<bool> Lock(ByteView key, AccessKind mode, WaitPolicy policy = WaitPolicy::kWait);
+  // Does the same for FOR UPDATE and its kin, which also hold past the bound on row locks.
+  Result<bool> LockRow(ByteView key, AccessKind mode, WaitPolicy policy);
+  // Lock keys of one table that are about to be inserted, or to be referenced by a foreign key, and
+  // return which of them exist.
+  Result<std::vector<bool>> ClaimUniqueKeys(const std::vector<Bytes>& keys);
+  Result<std::vector<bool>> LockParentKeys(const std::vector<Bytes>& keys);
+  // Returns whether row locks hold across writers, and DDL takes table locks.
+  bool waits() const;
+  // Returns whether it is waiting for the answer to a request for such a lock.
+  bool waits_for_lock() const;
+  // Takes a table lock among all writers. `rows` is the table's primary index: with a mode that
+  // keeps writers out, the commit fails if one got in all the same.
+  Status LockTable(TableId table, wire::LockKind mode, WaitPolicy policy = WaitPolicy::kWait,
+                   IndexId rows = IndexId());
+  // Does the same for a table that a running statement reaches, which runs again after a wait.
+  Status LockReachedTable(TableId table, wire::LockKind mode);
+  // Waits until the transactions that now hold a conflicting lock have ended. Blocks nobody.
+  Status WaitForLockers(TableId table, wire::LockKind mode);
+  // Makes the commit fail if the table's definition changes after the statement's snapshot, in a
+  // way that concerns a statement which reads its rows, or `may_change` them.
+  Status UseDefinition(TableId table, bool may_change);
+  // Returns whether it holds SHARE UPDATE EXCLUSIVE or more.
+  bool HoldsDdlLock(TableId table) const;
   // kSkipLocked has left out a key that nobody holds any more, but that a commit of this writer has
   // changed since this statement's own snapshot: one that runs again may find it.
   bool skipped_changed() const { return skipped_changed_; }
-  // The time that this transaction has spent waiting for row locks.
-  env::Duration lock_wait() const { return LockTable::Waited(*owner_); }
+  // The time that this transaction has spent waiting for locks.
+  env::Duration lock_wait() const;
   // Buffers a write. With kNoKeyUpdate or kUpdate the row lock is taken as by Lock; kWriteUnchecked
   // (entries of non-unique indexes) takes none and is not checked.
   Status Put(ByteView key, ByteView value, AccessKind kind);
@@ -245,6 +301,13 @@ class Txn {
   // Calls `undo` if the transaction goes back to a point before this call, by RollbackTo or
   // RestartStatement. Lets state that is kept outside the write buffer follow savepoints.
   void OnUndo(std::function<void()> undo);
+
+  // ---- sequences: a statement that runs again gets the values that it drew before
+  // Returns the value for this call of nextval(), or none if a new one has to be drawn.
+  std::optional<int64_t> RedrawValue(uint32_t sequence);
+  void NoteDrawnValue(uint32_t sequence, int64_t value);
+  // After setval() the statement's values are not given out again.
+  void NoteSequenceSet();
 
   // ---- own writes, for the catalog's overlay of uncommitted DDL
   // Calls `visit` for each buffered write of [start, end), in key order; none stands for a delete.
@@ -287,6 +350,7 @@ class Txn {
 
  private:
   friend class NestedStatement;
+  friend class RestartScope;
   friend class TxnManager;
   static constexpr char kConcurrentUpdate[] = "could not serialize access due to concurrent update";
   Txn(TxnManager* manager, const TxnOptions& options);
@@ -320,6 +384,26 @@ class Txn {
   // `builder` made the request, or the part, that has the access which the verdict names.
   Result<CommitResult> Judge(const wire::Verdict& verdict, const wire::RequestBuilder& builder);
   Result<CommitResult> CommitWhole();
+  // locking.cc
+  Locker* locker();
+  bool WaitsFor(ByteView key) const;
+  Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
+                                Version snapshot);
+  Status LockTableOf(ByteView key, wire::LockKind mode);
+  bool MayRunAgain() const;
+  Version LockVersion() const;
+  void MoveSnapshot(Version version);
+  Result<bool> LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy policy, bool protect);
+  Result<bool> TryLock(const wire::LockItem& item, WaitPolicy policy);
+  Status AwaitLocks();
+  Status OnGranted(RowLockBatch batch, const locks::LockAnswer& answer);
+  void Rebase(const RowLockBatch& batch);
+  Result<std::vector<bool>> LookAndLock(const std::vector<Bytes>& keys, bool claim);
+  Status LockEach(const std::vector<Bytes>& keys, AccessKind mode);
+  bool AltersBesideWriters(TableId table) const;
+  Status LockOptimisticRows();
+  Status CheckLocksAtCommit();
+  void AddTableLocks(wire::RequestBuilder* builder) const;
   // implicit_locks.cc
   bool HoldsImplicitly(ByteView key, AccessKind mode) const;
   void MakeLockImplicit(ByteView key, AccessKind mode);
@@ -333,6 +417,7 @@ class Txn {
   // ddl_reads.cc
   void NoteRead(ByteView start, ByteView end);
   void NoteRead(ByteView key);
+  std::vector<TableId> AlteredTables() const;
   void CertifyReadsOfAlteredTables();
   // end of ddl_reads.cc
   void EndStatementReads();
@@ -361,6 +446,17 @@ class Txn {
 
   std::unique_ptr<LockTable::Owner> owner_ = std::make_unique<LockTable::Owner>();
   const std::unique_ptr<WriteBuffer> buffer_;
+  std::unique_ptr<Locker> locker_;  // null without Storage::lock_client(), and after the end
+  // What the open RestartScopes share.
+  struct Scopes {
+    uint64_t newest = 0;
+    int open = 0;
+    bool auto_commit = false;
+    std::map<uint64_t, ConflictInfo> changed = {};  // by scope: a row that changed before its lock
+    std::vector<std::pair<uint32_t, int64_t>> drawn = {};  // from sequences, in order
+    size_t next_drawn = 0;
+    bool sequence_set = false;
+  } scopes_;
   // READ accesses of ranges, and of keys in a serializable transaction: of the statements before
   // this one, and of this one, which may be run again.
   ReadSet reads_;
@@ -426,6 +522,8 @@ class TxnManager : public storage_client::StreamObserver {
   // Whether the next statement should count on the local version being the strong one. Each that
   // counted on it in vain, and paid a read for nothing, doubles how many do not, up to 64.
   bool ShouldAskAhead() { return to_skip_ == 0 || --to_skip_ == 0; }
+  // Null removes it.
+  void set_observer(TxnObserver* observer) { observer_ = observer; }
   LockTable& locks() { return locks_; }
   size_t active() const { return active_.size(); }
   // Returns what this writer has committed to user tables since the last call.
@@ -452,6 +550,7 @@ class TxnManager : public storage_client::StreamObserver {
   storage_client::Storage* const storage_;
   buffer_pool::Reader* const reader_;
   spill::Workspace* workspace_;
+  TxnObserver* observer_ = nullptr;
   LockTable locks_;
   std::vector<Txn*> implicit_holders_;  // of row locks that are not in locks_
   std::list<Lingering> lingering_;

@@ -81,6 +81,8 @@ void TxnManager::OnAdvanced(Version up_to) {
 }
 
 Status TxnManager::RegisterWriter(std::chrono::milliseconds timeout) {
+  // A new leader waits for every live writer to declare its locks, so this one must be connected.
+  storage_->lock_client();
   TxnOptions options;
   options.quorum_wait = timeout;
   auto txn = Begin(options);

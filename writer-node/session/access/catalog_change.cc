@@ -201,7 +201,13 @@ SqlStatus CatalogChange::Stored(const Status& status) {
   return context_.functions().CheckCancel();
 }
 
+// Privileges, owners and comments are no concern of transactions that are writing to the table.
 SqlStatus CatalogChange::Put(CatalogObject& object) {
+  txn::Txn* txn = context_.txn();
+  if (const auto* table = object.As<catalog::TableDescriptor>(); table != nullptr && txn->waits()) {
+    const Status locked = txn->LockTable(table->id, wire::LockKind::kShareUpdateExclusive);
+    SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *txn, snapshot_.get()));
+  }
   return Stored(std::visit([this](auto& d) { return ddl_.Put(&d); }, object.descriptor));
 }
 

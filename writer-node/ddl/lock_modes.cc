@@ -1,0 +1,53 @@
+// The modes are PostgreSQL's, except that SHARE becomes SHARE ROW EXCLUSIVE: two statements cannot
+// rewrite one descriptor at once. Writers do not notice a change under SHARE UPDATE EXCLUSIVE.
+#include "writer-node/ddl/lock_modes.h"
+
+#include <algorithm>
+
+namespace borealis::ddl {
+namespace {
+
+wire::LockKind LockModeOfCommand(const parser::AlterCommand& command) {
+  using enum parser::AlterAction;
+  const parser::AlterAction action = command.action;
+  if (action == kValidateConstraint || action == kSetOptions || action == kResetOptions ||
+      action == kSetStatistics || action == kCluster) {
+    return wire::LockKind::kShareUpdateExclusive;
+  }
+  const bool lets_read =
+      action == kAddConstraint && command.constraint.kind == parser::ConstraintKind::kForeignKey;
+  return lets_read ? wire::LockKind::kShareRowExclusive : wire::LockKind::kAccessExclusive;
+}
+
+}  // namespace
+
+std::optional<wire::LockKind> LockModeOf(const parser::Statement& statement) {
+  using enum parser::StatementKind;
+  using wire::LockKind;
+  const parser::StatementKind kind = statement.kind;
+  if (kind == kAlterTable) {
+    const auto& alter = static_cast<const parser::AlterTableStmt&>(statement);
+    LockKind mode = LockKind::kShareUpdateExclusive;
+    for (const auto& command : alter.commands) {
+      mode = std::max(mode, LockModeOfCommand(command));
+    }
+    return mode;
+  }
+  if (kind == kCreateIndex && static_cast<const parser::CreateIndexStmt&>(statement).concurrently) {
+    return std::nullopt;
+  }
+  if (kind == kRefreshView && static_cast<const parser::RefreshViewStmt&>(statement).concurrently) {
+    return LockKind::kExclusive;
+  }
+  if (kind == kRename &&
+      static_cast<const parser::RenameStmt&>(statement).object == parser::ObjectKind::kIndex) {
+    return LockKind::kShareUpdateExclusive;
+  }
+  const bool lets_read =
+      kind == kCreateIndex || kind == kReindex || kind == kCreateTable || kind == kAlterDomain ||
+      kind == kCreateSequence || kind == kAlterSequence ||
+      (kind == kDrop && static_cast<const parser::DropStmt&>(statement).concurrently);
+  return lets_read ? LockKind::kShareRowExclusive : LockKind::kAccessExclusive;
+}
+
+}  // namespace borealis::ddl

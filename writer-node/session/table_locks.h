@@ -1,0 +1,16 @@
+// The table locks that queries and DML take by themselves.
+#pragma once
+
+#include "writer-node/session/statement_context.h"
+
+namespace borealis::session {
+
+// Takes the weak locks that the plan needs. Returns true if the catalog may have changed meanwhile:
+// the statement must then be planned again, for ExactCatalog().
+sql::SqlResult<bool> LockPlanTables(txn::Txn* txn, const planner::Plan& plan,
+                                    const catalog::CatalogSnapshot& catalog);
+
+// Gives the transaction the session's lock_timeout and deadlock_timeout.
+void SetLockTimeouts(const Settings& settings, txn::Txn* txn);
+
+}  // namespace borealis::session

@@ -1,0 +1,245 @@
+#include "writer-node/txn/locker.h"
+
+#include <algorithm>
+
+#include "common/locks/ranges.h"
+
+namespace borealis::txn {
+namespace {
+
+constexpr size_t kLockBatchKeys = 1024;
+// Of one transaction's row locks in one table. They take about 400 bytes each.
+constexpr size_t kRowLocksMax = 10'000;
+
+size_t LockCost(ByteView key) {
+  return 1 + key.size() / 128;
+}
+
+}  // namespace
+
+Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
+                                      Version snapshot) {
+  std::optional<locks::LockAnswer> answer;
+  client_->Acquire(owner_, {std::move(items), policy, snapshot, options_->deadlock_timeout},
+                   [this, &answer](locks::LockAnswer given) {
+                     answer = std::move(given);
+                     if (wakeup_ != nullptr) wakeup_->Notify();
+                   });
+  if (const Status status = answer ? Status::Ok() : Await(answer); !answer) {
+    client_->Cancel(owner_);
+    return status;
+  }
+  if (answer->outcome == wire::LockOutcome::kGranted) {
+    version_ = std::max(version_, answer->version);
+  }
+  return *std::move(answer);
+}
+
+Status Locker::Await(const std::optional<locks::LockAnswer>& answer) {
+  // The trip to the leader is no wait for a lock, and must not end a short lock_timeout.
+  constexpr env::Duration kTimeoutMin = std::chrono::milliseconds(50);
+  constexpr env::Duration kOutageCheck = std::chrono::milliseconds(250);
+  env::Loop& loop = env::CurrentFiberLoop();
+  env::FiberEvent wakeup(loop);
+  wakeup_ = &wakeup;
+  const env::MonotonicTime began = loop.clock().Monotonic();
+  const env::Duration timeout = options_->lock_timeout.count() == 0
+                                    ? env::Duration::max()
+                                    : std::max<env::Duration>(options_->lock_timeout, kTimeoutMin);
+  Status status;
+  while (!answer && status.ok()) {
+    const env::Duration waited = loop.clock().Monotonic() - began;
+    if (waited >= timeout) {
+      status = DeadlineExceeded("canceling statement due to lock timeout");
+    } else if (std::min<env::Duration>(waited, client_->outage()) > options_->quorum_wait) {
+      status = Unavailable("no leader of the storage members could be reached in time");
+    } else if (cancelled_ || wakeup.WaitFor(std::min(kOutageCheck, timeout - waited)).code() ==
+                                 Code::kCancelled) {
+      status = Cancelled("canceling statement due to user request");
+    }
+  }
+  wakeup_ = nullptr;
+  waited_ += loop.clock().Monotonic() - began;
+  return status;
+}
+
+void Locker::Cancel() {
+  cancelled_ = true;
+  if (wakeup_ != nullptr) wakeup_->Notify();
+}
+
+void Locker::BeginStatement(bool nested) {
+  if (!nested) cancelled_ = false;
+  busy_.clear();
+}
+
+// ---- tables
+
+bool Locker::HoldsTable(TableId table, wire::LockKind kind) const {
+  const auto found = tables_.find(table);
+  return found != tables_.end() &&
+         std::ranges::any_of(found->second.locks, [kind](const locks::TableLock& lock) {
+           return (wire::ConflictingKinds(kind) & ~wire::ConflictingKinds(lock.kind)) == 0;
+         });
+}
+
+void Locker::NoteTable(TableId table, wire::LockKind kind, IndexId rows, Savepoint position) {
+  tables_[table].locks.push_back({table, kind, rows, client_->leader_version()});
+  taken_.push_back({{wire::TableLockKey(table), kind}, position});
+}
+
+bool Locker::HoldsDdlLock(TableId table) const {
+  return HoldsTable(table, wire::LockKind::kShareUpdateExclusive) ||
+         HoldsTable(table, wire::LockKind::kTableShare);
+}
+
+bool Locker::HoldsDdlLock() const {
+  return std::ranges::any_of(tables_, [this](const auto& t) { return HoldsDdlLock(t.first); });
+}
+
+std::vector<TableId> Locker::TablesWithRowLocks() const {
+  std::vector<TableId> tables;
+  for (const auto& [id, table] : tables_) {
+    if (client_->RowsInUse(id)) tables.push_back(id);
+  }
+  return tables;
+}
+
+void Locker::AddTableLocks(wire::RequestBuilder* request) const {
+  for (const auto& [id, table] : tables_) {
+    for (const locks::TableLock& lock : table.locks) {
+      locks::AddTableLock(lock, request);
+    }
+  }
+}
+
+// ---- rows
+
+bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
+  const TableId table = wire::LockedTable(key);
+  // Nobody else can lock a row then, and their later snapshots will cover this commit.
+  if (HoldsTable(table, wire::LockKind::kExclusive)) return false;
+  if (!protect && tables_[table].rows_cost >= kRowLocksMax) {
+    complete_ = false;
+    return false;
+  }
+  const auto queued = queued_.find(key);
+  return (queued == queued_.end() || queued->second < kind) && !client_->Covers(owner_, key, kind);
+}
+
+void Locker::Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot) {
+  if (queue_.empty() || queue_.back().scope != scope || queue_.back().snapshot != snapshot ||
+      wire::LockedTable(queue_.back().items[0].key) != wire::LockedTable(item.key)) {
+    queue_.push_back({{}, {}, scope, snapshot});
+  }
+  queued_[item.key] = item.kind;
+  queue_.back().items.push_back(std::move(item));
+  queue_.back().positions.push_back(position);
+}
+
+bool Locker::queue_is_full() const {
+  return queued_.size() >= kLockBatchKeys;
+}
+
+std::vector<RowLockBatch> Locker::TakeQueue() {
+  queued_.clear();
+  return std::exchange(queue_, {});
+}
+
+void Locker::NoteRows(RowLockBatch batch) {
+  Table& table = tables_[wire::LockedTable(batch.items[0].key)];
+  if (table.rows_cost >= kRowLocksMax) return Widen(batch);
+  for (size_t i = 0; i < batch.items.size(); ++i) {
+    table.rows_cost += LockCost(batch.items[i].key);
+    taken_.push_back({std::move(batch.items[i]), batch.positions[i]});
+  }
+}
+
+// Each row was waited for by itself. Only then is its lock replaced, by one range for each index.
+void Locker::Widen(const RowLockBatch& batch) {
+  complete_ = false;
+  std::map<RangeId, Bytes> before;  // empty for a new range
+  for (size_t i = 0; i < batch.items.size(); ++i) {
+    const auto& [key, kind] = batch.items[i];
+    const auto [at, fresh] = ranges_.try_emplace({Bytes(wire::IndexPrefixOf(key)), kind});
+    Range& range = at->second;
+    if (fresh) range = {key, key, batch.positions[i]};
+    if (!before.contains(at->first)) {
+      before[at->first] = fresh ? Bytes() : locks::RangeKey(range.first, range.last);
+    }
+    if (key < range.first) range.first = key;
+    if (key > range.last) range.last = key;
+  }
+  std::vector<wire::LockItem> replaced = batch.items;
+  for (const auto& [id, old] : before) {
+    const Bytes wider = locks::RangeKey(ranges_.at(id).first, ranges_.at(id).last);
+    if (wider == old) continue;
+    client_->HoldRange(owner_, {wider, id.second});
+    if (!old.empty()) replaced.push_back({old, id.second});
+  }
+  client_->Release(owner_, replaced);
+}
+
+void Locker::NoteBusy(const std::vector<wire::LockItem>& items) {
+  busy_.clear();
+  for (const wire::LockItem& item : items) busy_[item.key] |= wire::KindBit(item.kind);
+}
+
+bool Locker::IsBusy(ByteView key, wire::LockKind kind) const {
+  const auto busy = busy_.find(key);
+  return busy != busy_.end() && (busy->second & wire::ConflictingKinds(kind)) != 0;
+}
+
+// ---- savepoints
+
+void Locker::DropQueuedFrom(Savepoint position) {
+  while (!queue_.empty() && queue_.back().positions.back() >= position) {
+    RowLockBatch& batch = queue_.back();
+    queued_.erase(batch.items.back().key);
+    batch.items.pop_back();
+    batch.positions.pop_back();
+    if (batch.items.empty()) queue_.pop_back();
+  }
+}
+
+// Between two statements all locks are granted, so no later one stands before such a position.
+void Locker::ReleaseFrom(Savepoint position) {
+  DropQueuedFrom(position);
+  std::vector<wire::LockItem> items;
+  std::erase_if(ranges_, [&](const auto& entry) {
+    const Range& range = entry.second;
+    if (!range.position || *range.position < position) return false;
+    items.push_back({locks::RangeKey(range.first, range.last), entry.first.second});
+    return true;
+  });
+  for (; !taken_.empty() && taken_.back().position >= position; taken_.pop_back()) {
+    wire::LockItem& item = taken_.back().item;
+    Table& table = tables_.at(wire::LockedTable(item.key));
+    if (wire::IsRowLock(item.kind)) {
+      table.rows_cost -= LockCost(item.key);
+    } else {
+      table.locks.pop_back();
+    }
+    items.push_back(std::move(item));
+  }
+  if (!items.empty()) client_->Release(owner_, items);
+}
+
+bool Locker::KeepFrom(Savepoint position) {
+  DropQueuedFrom(position);
+  busy_.clear();
+  for (auto& [id, range] : ranges_) {
+    if (range.position) range.position = std::min(*range.position, position);
+  }
+  auto it = taken_.rbegin();
+  for (; it != taken_.rend() && it->position >= position; ++it) it->position = position;
+  return it != taken_.rbegin() || !ranges_.empty();
+}
+
+void Locker::KeepAll() {
+  taken_.clear();
+  for (auto& [id, range] : ranges_) range.position.reset();
+  for (RowLockBatch& batch : queue_) std::ranges::fill(batch.positions, 0);
+}
+
+}  // namespace borealis::txn

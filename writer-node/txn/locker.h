@@ -1,0 +1,117 @@
+// The row and table locks that one transaction holds across writers: batches, waits, savepoints and
+// the bound on their number (docs/design/row-and-table-locks.md). Private to this module.
+//
+// Used by the transaction's fiber; Cancel() may come from another one of the loop.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "common/env/fiber.h"
+#include "common/locks/certified.h"
+#include "common/locks/client.h"
+#include "writer-node/txn/txn.h"
+
+namespace borealis::txn {
+
+// Row locks of one table that go to the leader together.
+struct RowLockBatch {
+  std::vector<wire::LockItem> items;
+  std::vector<Savepoint> positions;  // parallel to the items
+  uint64_t scope = 0;                // the RestartScope that asked for them; 0 outside any
+  Version snapshot;
+};
+
+class Locker {
+ public:
+  // Borrows the client and the options.
+  Locker(locks::Client* client, const TxnOptions* options)
+      : client_(client), options_(options), owner_(client->Open(options->session)) {}
+  ~Locker() { client_->Close(owner_, committed_, complete_); }
+  Locker(const Locker&) = delete;
+  Locker& operator=(const Locker&) = delete;
+
+  // Blocks until the request is answered. Fails with kCancelled, with kDeadlineExceeded after
+  // lock_timeout, and with kUnavailable after quorum_wait without a leader.
+  Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
+                                Version snapshot);
+  void Cancel();
+  void BeginStatement(bool nested);
+
+  // ---- tables
+  bool HoldsTable(TableId table, wire::LockKind kind) const;
+  void NoteTable(TableId table, wire::LockKind kind, IndexId rows, Savepoint position);
+  // Returns whether it holds a mode that DML does not take, on that table or on any.
+  bool HoldsDdlLock(TableId table) const;
+  bool HoldsDdlLock() const;
+  // Returns the tables in which it holds a lock and some writer takes row locks.
+  std::vector<TableId> TablesWithRowLocks() const;
+  void AddTableLocks(wire::RequestBuilder* request) const;
+  bool lost() const { return client_->IsLost(owner_); }
+
+  // ---- rows
+  // Returns whether the lock has to be asked for. Past the bound on a table's row locks, only those
+  // are that `protect` a row which exists.
+  bool NeedsRow(ByteView key, wire::LockKind kind, bool protect);
+  void Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot);
+  bool queue_is_full() const;
+  std::vector<RowLockBatch> TakeQueue();
+  // Records a batch that was granted.
+  void NoteRows(RowLockBatch batch);
+  // Keys that SKIP LOCKED has learnt to be locked during this statement.
+  void NoteBusy(const std::vector<wire::LockItem>& items);
+  bool IsBusy(ByteView key, wire::LockKind kind) const;
+
+  // ---- savepoints, as positions in the transaction's undo log
+  void ReleaseFrom(Savepoint position);
+  // Makes the locks from that position on count as taken at it, and returns whether there are any.
+  bool KeepFrom(Savepoint position);
+  void KeepAll();
+
+  void set_incomplete() { complete_ = false; }
+  void set_committed(Version version) { committed_ = version; }
+  // Returns a version that covers what earlier holders of its locks have committed.
+  Version version() const { return version_; }
+  env::Duration waited() const { return waited_; }
+  bool waiting() const { return wakeup_ != nullptr; }
+
+ private:
+  struct Table {
+    std::vector<locks::TableLock> locks;
+    size_t rows_cost = 0;
+  };
+  struct Taken {
+    wire::LockItem item;
+    Savepoint position = 0;
+  };
+  struct Range {
+    Bytes first;
+    Bytes last;
+    std::optional<Savepoint> position;  // of its first lock, while that can be undone
+  };
+  using RangeId = std::pair<Bytes, wire::LockKind>;  // the index's prefix, and the mode
+
+  Status Await(const std::optional<locks::LockAnswer>& answer);
+  void Widen(const RowLockBatch& batch);
+  void DropQueuedFrom(Savepoint position);
+
+  locks::Client* const client_;
+  const TxnOptions* const options_;
+  const locks::Owner owner_;
+  std::map<TableId, Table> tables_;
+  std::vector<Taken> taken_;  // those that a savepoint can release
+  std::map<RangeId, Range> ranges_;
+  std::vector<RowLockBatch> queue_;
+  std::map<Bytes, wire::LockKind, std::less<>> queued_;  // the strongest mode of each key
+  std::map<Bytes, wire::LockKinds, std::less<>> busy_;
+  Version version_;
+  Version committed_;
+  bool complete_ = true;  // every row that was accessed has a lock of its own
+  bool cancelled_ = false;
+  env::FiberEvent* wakeup_ = nullptr;  // while it waits
+  env::Duration waited_{};
+};
+
+}  // namespace borealis::txn

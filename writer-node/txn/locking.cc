@@ -1,0 +1,370 @@
+// What a transaction does with the locks that all writers share, and with what their grants tell
+// of its snapshot: docs/design/row-and-table-locks.md.
+#include <algorithm>
+
+#include "common/env/give_way.h"
+#include "writer-node/txn/locker.h"
+#include "writer-node/txn/txn.h"
+#include "writer-node/txn/write_buffer.h"
+
+namespace borealis::txn {
+namespace {
+
+using wire::LockKind;
+using wire::LockOutcome;
+using wire::LockPolicy;
+
+bool IsRowKey(ByteView key) {
+  return key.size() >= wire::kIndexPrefixBytes && key.size() <= wire::kKeyBytesMax &&
+         key[0] == static_cast<char>(wire::Keyspace::kUser);
+}
+
+ConflictInfo ConflictOn(const wire::LockItem& item) {
+  ConflictInfo info;
+  info.prefix = wire::ParseKeyPrefix(item.key).value_or(
+      wire::KeyPrefix{wire::Keyspace::kUser, wire::LockedTable(item.key), IndexId()});
+  info.key = item.key;
+  info.lock = item.kind;
+  if (wire::IsRowLock(item.kind)) info.mine = static_cast<AccessKind>(item.kind);
+  return info;
+}
+
+bool HasRead(const ReadSet& reads, const Bytes& key) {
+  const auto after = reads.ranges().upper_bound(key);
+  return after != reads.ranges().begin() && key < std::prev(after)->second.end;
+}
+
+}  // namespace
+
+Locker* Txn::locker() {
+  locks::Client* const client = manager_->storage_->lock_client();
+  if (locker_ == nullptr && client != nullptr)
+    locker_ = std::make_unique<Locker>(client, &options_);
+  return locker_.get();
+}
+
+bool Txn::waits() const {
+  return options_.waits && locker_ != nullptr;
+}
+
+bool Txn::WaitsFor(ByteView key) const {
+  return waits() && IsRowKey(key);
+}
+
+env::Duration Txn::lock_wait() const {
+  return LockTable::Waited(*owner_) + (locker_ != nullptr ? locker_->waited() : env::Duration());
+}
+
+bool Txn::waits_for_lock() const {
+  return locker_ != nullptr && locker_->waiting();
+}
+
+Status Txn::StaleStatement() {
+  conflict_.reset();
+  return Fail(FailureKind::kStaleStatement, Code::kConflict, kConcurrentUpdate);
+}
+
+// Returns the answer unless it ends the statement.
+Result<locks::LockAnswer> Txn::Ask(std::vector<wire::LockItem> items, LockPolicy policy,
+                                   Version snapshot) {
+  const wire::LockItem first = items[0];
+  Result<locks::LockAnswer> answer = locker_->Ask(std::move(items), policy, snapshot);
+  if (answer.code() == Code::kCancelled) {
+    return Fail(FailureKind::kCancelled, Code::kCancelled, answer.status().message());
+  }
+  if (answer.code() == Code::kDeadlineExceeded) {
+    conflict_ = ConflictOn(first);
+    return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
+                answer.status().message());
+  }
+  if (!answer.ok() || answer->outcome != LockOutcome::kDeadlock) return answer;
+  conflict_ = answer->items.empty() ? ConflictInfo() : ConflictOn(answer->items[0]);
+  conflict_->cycle = answer->cycle;
+  return Fail(FailureKind::kDeadlock, Code::kConflict, "deadlock detected");
+}
+
+// ---- tables
+
+Status Txn::LockTable(TableId table, LockKind mode, WaitPolicy policy, IndexId rows) {
+  BOREALIS_CHECK(active_ && !wire::IsRowLock(mode));
+  if (locker() == nullptr || locker_->HoldsTable(table, mode)) return Status::Ok();
+  const wire::LockItem item{wire::TableLockKey(table), mode};
+  const bool wait = policy == WaitPolicy::kWait;
+  ASSIGN_OR_RETURN(const locks::LockAnswer answer,
+                   Ask({item}, wait ? LockPolicy::kWait : LockPolicy::kNoWait, Version()));
+  if (answer.outcome != LockOutcome::kGranted) {
+    conflict_ = ConflictOn(item);
+    return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
+                "could not obtain lock on relation");
+  }
+  locker_->NoteTable(table, mode, rows, buffer_->position());
+  OnUndo([] {});  // so that a savepoint that is set next comes after the lock
+  return Status::Ok();
+}
+
+Status Txn::WaitForLockers(TableId table, LockKind mode) {
+  if (locker() == nullptr) return Status::Ok();
+  return Ask({{wire::TableLockKey(table), mode}}, LockPolicy::kAwaitOwners, Version()).status();
+}
+
+// A reader whose snapshot is newer than its lock is safe from all DDL that takes locks, and need
+// not fail on what that lock admits, such as CREATE INDEX.
+Status Txn::UseDefinition(TableId table, bool may_change) {
+  if (!waits() || RecordsReads()) {
+    Bytes descriptor = wire::MakeKeyPrefix(wire::Keyspace::kSystem, kDescriptorsTable, IndexId(1));
+    PutU32BE(&descriptor, table.value());
+    return AddRead(descriptor);
+  }
+  const bool safe = !may_change && options_.isolation == Isolation::kReadCommitted &&
+                    locker_->HoldsTable(table, LockKind::kAccessShare) &&
+                    (!has_snapshot_ || LockVersion() <= snapshot_);
+  return AddRead(locks::DefinitionMarker(table, /*unlocked=*/safe));
+}
+
+bool Txn::HoldsDdlLock(TableId table) const {
+  return locker_ != nullptr && locker_->HoldsDdlLock(table);
+}
+
+// The session has locked the tables that the statement names. This is for those that it reaches by
+// foreign keys. If it had to wait, the table's definition may have changed.
+Status Txn::LockTableOf(ByteView key, LockKind mode) {
+  if (options_.session == 0 || !IsRowKey(key)) return Status::Ok();
+  return LockReachedTable(wire::LockedTable(key), mode);
+}
+
+Status Txn::LockReachedTable(TableId table, LockKind mode) {
+  if (locker_ == nullptr || locker_->HoldsTable(table, mode)) return Status::Ok();
+  const env::Duration waited = locker_->waited();
+  RETURN_IF_ERROR(LockTable(table, mode));
+  if (waited != locker_->waited() && has_snapshot_ && locker_->version() > snapshot_ &&
+      scopes_.open > 0 && MayRunAgain()) {
+    scopes_.changed.try_emplace(scopes_.newest, ConflictOn({wire::TableLockKey(table), mode}));
+  }
+  return Status::Ok();
+}
+
+// ---- snapshots
+
+bool Txn::MayRunAgain() const {
+  return options_.isolation == Isolation::kReadCommitted ||
+         (scopes_.auto_commit && snapshot_statement_ == statement_);
+}
+
+Version Txn::LockVersion() const {
+  return locker_ != nullptr ? locker_->version() : Version();
+}
+
+// A version above a strong snapshot is strong, too.
+void Txn::MoveSnapshot(Version version) {
+  snapshot_ = version;
+  has_snapshot_ = true;
+  snapshot_too_old_ = false;
+  snapshot_statement_ = statement_;
+  manager_->active_[this] = {snapshot_, std::nullopt};
+}
+
+bool Txn::AdvanceSnapshot() {
+  const bool own =
+      options_.isolation == Isolation::kReadCommitted || snapshot_statement_ == statement_;
+  if (!has_snapshot_ || !own || LockVersion() <= snapshot_) return false;
+  MoveSnapshot(LockVersion());
+  return true;
+}
+
+void Txn::DropSnapshot() {
+  has_snapshot_ = had_snapshot_ = snapshot_strong_ = false;
+  snapshot_ = Version();
+}
+
+// ---- rows
+
+Result<bool> Txn::LockRow(ByteView key, AccessKind mode, WaitPolicy policy) {
+  if (!WaitsFor(key)) return Lock(key, mode, policy);
+  RETURN_IF_ERROR(CheckWritable());
+  return LockAcrossWriters(key, mode, policy, /*protect=*/true);
+}
+
+Result<bool> Txn::LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy policy,
+                                    bool protect) {
+  RETURN_IF_ERROR(LockTableOf(key, LockKind::kRowShare));
+  const auto kind = static_cast<LockKind>(mode);
+  const bool needed = locker_->NeedsRow(key, kind, protect);
+  if (needed && policy == WaitPolicy::kWait) {
+    locker_->Queue({Bytes(key), kind}, buffer_->position(), scopes_.open > 0 ? scopes_.newest : 0,
+                   has_snapshot_ ? snapshot_ : Version());
+  } else if (needed) {
+    ASSIGN_OR_RETURN(const bool locked, TryLock({Bytes(key), kind}, policy));
+    if (!locked) return false;
+  }
+  if (needed || !HasAccess(key, mode)) AddAccess(key, mode, 0);
+  if (locker_->queue_is_full()) RETURN_IF_ERROR(AwaitLocks());
+  RETURN_IF_ERROR(CheckSize());
+  return true;
+}
+
+Result<bool> Txn::TryLock(const wire::LockItem& item, WaitPolicy policy) {
+  const bool skips = policy == WaitPolicy::kSkipLocked;
+  if (skips && locker_->IsBusy(item.key, item.kind)) return false;
+  RETURN_IF_ERROR(AwaitLocks());
+  // A row that changed while the statement ran was locked while it ran.
+  const bool skips_changed = skips && MayRunAgain() && snapshot_strong_ && !RecordsReads();
+  RowLockBatch batch{{item},
+                     {buffer_->position()},
+                     scopes_.open > 0 ? scopes_.newest : 0,
+                     has_snapshot_ ? snapshot_ : Version()};
+  ASSIGN_OR_RETURN(
+      const locks::LockAnswer answer,
+      Ask(batch.items, skips_changed ? LockPolicy::kSkip : LockPolicy::kNoWait, batch.snapshot));
+  if (answer.outcome == LockOutcome::kGranted) {
+    RETURN_IF_ERROR(OnGranted(std::move(batch), answer));
+    return true;
+  }
+  if (!skips) {
+    conflict_ = ConflictOn(item);
+    return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
+                "could not obtain lock on row in relation");
+  }
+  skipped_changed_ |= answer.outcome == LockOutcome::kChanged;
+  locker_->NoteBusy(answer.items);
+  return false;
+}
+
+Status Txn::AwaitLocks() {
+  if (locker_ == nullptr) return Status::Ok();
+  for (RowLockBatch& batch : locker_->TakeQueue()) {
+    ASSIGN_OR_RETURN(const locks::LockAnswer answer,
+                     Ask(batch.items, LockPolicy::kWait, batch.snapshot));
+    RETURN_IF_ERROR(OnGranted(std::move(batch), answer));
+  }
+  return Status::Ok();
+}
+
+Status Txn::OnGranted(RowLockBatch batch, const locks::LockAnswer& answer) {
+  const bool changed = !answer.items.empty();
+  Status status;
+  if (changed && MayRunAgain()) {
+    if (batch.scope == 0) {
+      Rebase(batch);
+    } else {
+      scopes_.changed.try_emplace(batch.scope, ConflictOn(answer.items[0]));
+    }
+  } else if (changed) {
+    // Certification would reject the access.
+    conflict_ = ConflictOn(answer.items[0]);
+    conflict_->winner.incarnation = answer.changed_by;
+    conflict_->winner_version = answer.changed_at;
+    if (answer.changed_by) conflict_->winner_writer = manager_->WriterName(answer.changed_by);
+    status = Fail(FailureKind::kSerialization, Code::kConflict, kConcurrentUpdate);
+  }
+  locker_->NoteRows(std::move(batch));
+  return status;
+}
+
+// COPY and deferred checks cannot run again, and need not: they look at each key after its lock.
+// They go on with a newer snapshot. What was written already keeps its base.
+void Txn::Rebase(const RowLockBatch& batch) {
+  AdvanceSnapshot();
+  for (const wire::LockItem& item : batch.items) {
+    buffer_->Change(item.key, 0, [&](KeyAccess* access) {
+      uint64_t& base = access->base_of(static_cast<AccessKind>(item.kind));
+      if (base == batch.snapshot.value() && !access->written()) base = snapshot_.value();
+    });
+  }
+}
+
+// As in PostgreSQL, a key that is not there yet holds up no foreign key check, and one that is
+// there holds up an insert only while it is being removed. So these look first and lock second.
+Result<std::vector<bool>> Txn::LookAndLock(const std::vector<Bytes>& keys, bool claim) {
+  for (;;) {
+    ASSIGN_OR_RETURN(const std::vector<bool> found, Exist(keys, ReadRecord::kByCaller));
+    const Version looked_at = snapshot_;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      if (i % 16 == 15) env::GiveWay();
+      const AccessKind mode = found[i] ? AccessKind::kKeyShare : AccessKind::kUpdate;
+      RETURN_IF_ERROR(found[i] || claim ? Lock(keys[i], mode).status() : RecordRead(keys[i]));
+    }
+    if (scopes_.open == 0 || !MayRunAgain()) RETURN_IF_ERROR(AwaitLocks());
+    if (snapshot_ == looked_at) return found;
+  }
+}
+
+Status Txn::LockEach(const std::vector<Bytes>& keys, AccessKind mode) {
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (i % 16 == 15) env::GiveWay();
+    RETURN_IF_ERROR(Lock(keys[i], mode).status());
+  }
+  return Status::Ok();
+}
+
+Result<std::vector<bool>> Txn::LockParentKeys(const std::vector<Bytes>& keys) {
+  if (waits()) return LookAndLock(keys, /*claim=*/false);
+  RETURN_IF_ERROR(LockEach(keys, AccessKind::kKeyShare));
+  return Exist(keys, ReadRecord::kByCaller);
+}
+
+Result<std::vector<bool>> Txn::ClaimUniqueKeys(const std::vector<Bytes>& keys) {
+  if (!waits()) {
+    RETURN_IF_ERROR(LockEach(keys, AccessKind::kUpdate));
+    return Exist(keys);
+  }
+  Result<std::vector<bool>> taken = LookAndLock(keys, /*claim=*/true);
+  if (taken.ok() || failure_ != FailureKind::kSerialization) return taken;
+  // A key that was inserted after the snapshot is a duplicate at every isolation level, unless a
+  // serializable transaction has seen that it is free.
+  const auto lost = std::ranges::find(keys, conflict_->key);
+  if (lost == keys.end() || HasRead(reads_, *lost) || HasRead(statement_reads_, *lost))
+    return taken;
+  ASSIGN_OR_RETURN(const auto now, manager_->reader_->Get(LockVersion(), *lost));
+  if (!now.has_value()) return taken;
+  failure_ = FailureKind::kNone;
+  std::vector<bool> duplicate(keys.size());
+  duplicate[static_cast<size_t>(lost - keys.begin())] = true;
+  return duplicate;
+}
+
+// ---- commit
+
+// An optimistic transaction must not abort one that waited for its locks.
+Status Txn::LockOptimisticRows() {
+  for (const TableId table : locker_->TablesWithRowLocks()) {
+    const Bytes first = wire::TableLockKey(table);
+    const Bytes end = wire::PrefixEnd(first);
+    for (WriteBuffer::Cursor own(*buffer_, first, end); own.Next() && !locker_->queue_is_full();) {
+      for (const LockKind kind :
+           {LockKind::kUpdate, LockKind::kNoKeyUpdate, LockKind::kShare, LockKind::kKeyShare}) {
+        if (own.access().base_of(static_cast<AccessKind>(kind)) != KeyAccess::kNoBase &&
+            locker_->NeedsRow(own.key(), kind, /*protect=*/false)) {
+          locker_->Queue({Bytes(own.key()), kind}, 0, 0, Version());
+        }
+      }
+    }
+    if (locker_->queue_is_full()) locker_->set_incomplete();
+    RETURN_IF_ERROR(AwaitLocks());
+  }
+  return Status::Ok();
+}
+
+Status Txn::CheckLocksAtCommit() {
+  if (locker_ == nullptr) return Status::Ok();
+  RETURN_IF_ERROR(options_.waits ? AwaitLocks() : LockOptimisticRows());
+  if (!locker_->lost()) return Status::Ok();
+  conflict_.reset();
+  return Fail(FailureKind::kSerialization, Code::kConflict,
+              "A table lock was lost while this writer had no contact with the leader.");
+}
+
+// What changes a descriptor under SHARE UPDATE EXCLUSIVE is by definition no concern of writers.
+bool Txn::AltersBesideWriters(TableId table) const {
+  return waits() && HoldsDdlLock(table) && !locker_->HoldsTable(table, LockKind::kTableShare);
+}
+
+void Txn::AddTableLocks(wire::RequestBuilder* builder) const {
+  if (manager_->storage_->lock_client() == nullptr) return;
+  if (locker_ != nullptr) locker_->AddTableLocks(builder);
+  for (const TableId table : AlteredTables()) {
+    const bool strong = locker_ != nullptr && locker_->HoldsTable(table, LockKind::kTableShare);
+    locks::AddDefinitionChange(table, /*unlocked=*/!strong, snapshot_, builder);
+  }
+}
+
+}  // namespace borealis::txn
