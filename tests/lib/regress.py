@@ -29,11 +29,12 @@ SETTINGS = (
 )
 
 
-def source_directory():
-    """Returns src/test/regress of Debian's source package, which it downloads once."""
+def source_directory(suite="regress"):
+    """Returns a folder in src/test of Debian's source package, which it downloads once."""
     if "BOREALIS_REGRESS_DIR" in os.environ:
-        return pathlib.Path(os.environ["BOREALIS_REGRESS_DIR"])
-    target = CACHE / "postgresql-regress"
+        regress = pathlib.Path(os.environ["BOREALIS_REGRESS_DIR"])
+        return regress if suite == "regress" else regress.parent / suite
+    target = CACHE / f"postgresql-{suite}"
     if target.exists():
         return target
     CACHE.mkdir(parents=True, exist_ok=True)
@@ -48,9 +49,9 @@ def source_directory():
         subprocess.run([*apt, "source", "--download-only", "postgresql-15"], check=True, cwd=work)
         archive = next(work.glob("*.orig.tar.*"))
         subprocess.run(
-            ["tar", "xf", archive, "--wildcards", "*/src/test/regress"], check=True, cwd=work
+            ["tar", "xf", archive, "--wildcards", f"*/src/test/{suite}"], check=True, cwd=work
         )
-        next(work.glob("*/src/test/regress")).rename(target)
+        next(work.glob(f"*/src/test/{suite}")).rename(target)
     return target
 
 

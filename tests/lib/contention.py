@@ -1,0 +1,55 @@
+"""Workloads without retry loops that compete for rows from all writers of a cluster."""
+
+import re
+import subprocess
+import urllib.request
+
+import postgres
+from processes import Background, ProcessCluster
+
+
+def writers_of(cluster: ProcessCluster) -> list[postgres.Server]:
+    return [postgres.writer_of(cluster, number) for number in cluster.writers]
+
+
+def lock_requests(cluster: ProcessCluster, writer: int) -> int:
+    """Returns how many lock requests the writer has sent to the leader."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{cluster.writer_http_port(writer)}/metrics") as page:
+        found = re.search(r"(?m)^borealis_writer_lock_requests_total\S* (\d+)", page.read().decode())
+    assert found
+    return int(found[1])
+
+
+def pgbench(server: postgres.Server, database: str, *arguments: str) -> str:
+    done = subprocess.run(
+        ["/usr/lib/postgresql/15/bin/pgbench", *arguments],
+        env=server.environment(database),
+        capture_output=True,
+        text=True,
+        timeout=600,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def tpcb(servers: list[postgres.Server], scale: int, seconds: int) -> None:
+    """Runs TPC-B with four clients on each writer. No transaction may fail, and the sums must agree."""
+    with servers[0].database("tpcb") as database:
+        pgbench(servers[0], database, "-i", "-I", "dtpG", "-s", str(scale))
+        arguments = ("-n", "-c", "4", "-T", str(seconds), "-M", "prepared")
+        runs = [Background(lambda s=s: pgbench(s, database, *arguments)) for s in servers]
+        done = 0
+        for output in (run.finish(seconds + 120) for run in runs):
+            assert "number of failed transactions: 0 (0.000%)" in output, output
+            done += int(re.findall(r"actually processed: (\d+)", output)[0])
+        with servers[1].connect(database=database) as db:
+            *sums, count = db.row(
+                "SELECT (SELECT sum(abalance) FROM pgbench_accounts),"
+                " (SELECT sum(tbalance) FROM pgbench_tellers),"
+                " (SELECT sum(bbalance) FROM pgbench_branches), sum(delta), count(*) FROM pgbench_history"
+            )
+        assert len(set(sums)) == 1 and int(count) == done > 0, (sums, count, done)
+        print(f"TPC-B at scale {scale}: {done} transactions in {seconds} s, none failed")
+
+
