@@ -53,6 +53,14 @@ enum class FrameType : uint8_t {
   kSnapshotRead = 35,
   kSnapshotData = 36,
   kHealth = 38,  // member to member, one way: health.h
+  // From writer to writer, through a member: peers.h.
+  kPeerAttach = 50,
+  kPeerCall = 51,
+  kPeerCallReply = 52,
+  kPeerRequest = 53,
+  kPeerResponse = 54,
+  kSequence = 55,  // sequences.h
+  kSequenceReply = 56,
 };
 
 // What the state machine decided about one transaction, or why nothing was decided.

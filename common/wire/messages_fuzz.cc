@@ -6,6 +6,8 @@
 #include "common/wire/health.h"
 #include "common/wire/lock_messages.h"
 #include "common/wire/messages.h"
+#include "common/wire/peers.h"
+#include "common/wire/sequences.h"
 #include "common/wire/snapshot.h"
 
 namespace borealis::testing {
@@ -50,6 +52,10 @@ void Manifest(ByteView input) {
 void FuzzOne(ByteView input) {
   using namespace wire;
   if (input.empty()) return;
+  RoundTrip(input, DecodePeerMessage, EncodePeerMessage);
+  RoundTrip(input, DecodePeerAnswers, EncodePeerAnswers);
+  RoundTrip(input, DecodeSequenceRequest, EncodeSequenceRequest);
+  RoundTrip(input, DecodeSequenceReply, EncodeSequenceReply);
   const uint8_t decoder = static_cast<uint8_t>(input[0]) % 22;
   input.remove_prefix(1);
   RoundTrip(input, DecodeLockFrame, EncodeLockFrame);

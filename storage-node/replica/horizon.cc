@@ -8,8 +8,10 @@ namespace borealis::replica {
 
 void HorizonKeeper::OnPromise(Incarnation incarnation, Version version, env::MonotonicTime now) {
   Heard& heard = heard_[incarnation];
-  // Frames of two connections may change places; a promise is for ever, so the greatest counts.
-  heard.promise = std::max(heard.promise.value_or(version), version);
+  // The last promise counts, because a writer lowers its own when it imports a snapshot that
+  // another writer holds. If frames of two connections change places, the horizon only waits a
+  // little.
+  heard.promise = version;
   heard.at = std::max(heard.at, now);
 }
 

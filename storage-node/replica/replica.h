@@ -230,6 +230,8 @@ class Replica {
   void SetResetSink(std::function<void(Version)> sink) { reset_sink_ = std::move(sink); }
 
   MemberId leader() const { return raft_->leader(); }
+  // Returns the term in which this member leads and has caught up with the log; else none.
+  Term leading_term() const { return is_leader() && own_term_certified_ ? raft_->term() : Term(); }
   // Nobody waits for an answer to a proposal or a read.
   bool idle() const { return proposals_.idle() && reads_.empty(); }
   bool handing_over() const { return static_cast<bool>(raft_->transfer_target()); }

@@ -36,6 +36,10 @@ bool MaySend(rpc::Role role, FrameType type) {
     case FrameType::kLockRequests:
     case FrameType::kPromise:
     case FrameType::kWatchGroup:
+    case FrameType::kPeerAttach:
+    case FrameType::kPeerCall:
+    case FrameType::kPeerResponse:
+    case FrameType::kSequence:
     case FrameType::kLock:
     case FrameType::kLockWatch:
       return role == rpc::Role::kWriter;
@@ -111,8 +115,13 @@ Service::Service(env::Loop& loop, replica::Replica& replica, env::WorkerPool& re
                Send(id, 0, {FrameType::kLockEvents, std::move(payload)});
              }),
       alive_(std::make_shared<Service*>(this)) {
-  replica_.SetSink(
-      [this](const std::shared_ptr<const apply::CertifiedEntry>& entry) { hub_.OnEntry(entry); });
+  replica_.SetSink([this](const std::shared_ptr<const apply::CertifiedEntry>& entry) {
+    hub_.OnEntry(entry);
+    sequences_.EnterTerm(replica_.leading_term());
+    for (const auto& accepted : entry->accepted) {
+      sequences_.OnAccepted(accepted.version, accepted.request);
+    }
+  });
   replica_.SetResetSink([this](Version version) { hub_.Reset(version); });
   replica_.SetGroupSink([this] { SendGroups(); });
   RegisterMetrics();
@@ -172,6 +181,7 @@ void Service::OnClose(SessionId id, const Status& why) {
   hub_.Remove(it->second->subscription);
   // The channel may be the caller: it allows that (ChannelHandler).
   sessions_.erase(it);
+  peers_.OnClose(id);
 }
 
 void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, ByteView payload) {
@@ -225,6 +235,12 @@ void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, Byt
       return OnLock(session, type, request_id, payload);
     case FrameType::kResolveTxn:
       return OnResolve(session, request_id, payload);
+    case FrameType::kPeerAttach:
+    case FrameType::kPeerCall:
+    case FrameType::kPeerResponse:
+      return OnPeer(session, type, request_id, payload);
+    case FrameType::kSequence:
+      return OnSequence(session, request_id, payload);
     default:
       break;
   }
@@ -424,6 +440,24 @@ void Service::OnResolve(Session& session, uint64_t request_id, ByteView payload)
   };
   if (resolve->record) return replica_.Resolve(resolve->txn, std::move(done));
   replica_.Inquire(resolve->txn, std::move(done));
+}
+
+void Service::OnPeer(Session& session, FrameType type, uint64_t request_id, ByteView payload) {
+  const Status status = peers_.OnFrame(session.id(), type, request_id, payload);
+  if (!status.ok()) SendError(session.id(), request_id, status);
+}
+
+void Service::OnSequence(Session& session, uint64_t request_id, ByteView payload) {
+  const auto request = wire::DecodeSequenceRequest(payload);
+  if (!request.ok()) return SendError(session.id(), request_id, request.status());
+  const Term term = replica_.leading_term();
+  if (!term) {
+    return SendError(session.id(), request_id,
+                     Status(Code::kNotLeader, "this member is not the leader"));
+  }
+  sequences_.EnterTerm(term);
+  const wire::SequenceReply reply = sequences_.Serve(*request, loop_.clock().Monotonic());
+  Send(session.id(), request_id, {FrameType::kSequenceReply, wire::EncodeSequenceReply(reply)});
 }
 
 void Service::SendGroup(Session& session) {

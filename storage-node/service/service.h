@@ -21,6 +21,8 @@
 #include "common/wire/messages.h"
 #include "storage-node/replica/replica.h"
 #include "storage-node/service/lock_service.h"
+#include "storage-node/service/peer_relay.h"
+#include "storage-node/service/sequence_dispenser.h"
 #include "storage-node/service/stream_hub.h"
 
 namespace borealis::service {
@@ -73,6 +75,8 @@ class Service {
   void OnPromise(Session& session, uint64_t request_id, ByteView payload);
   void OnLock(Session& session, wire::FrameType type, uint64_t request_id, ByteView payload);
   void OnResolve(Session& session, uint64_t request_id, ByteView payload);
+  void OnPeer(Session& session, wire::FrameType type, uint64_t request_id, ByteView payload);
+  void OnSequence(Session& session, uint64_t request_id, ByteView payload);
   // Tells a writer, or all that asked for it, who is in the group.
   void SendGroup(Session& session);
   void SendGroups();
@@ -94,6 +98,10 @@ class Service {
   const obs::Logger logger_;
   const ServiceOptions options_;
   StreamHub hub_;
+  PeerRelay peers_{loop_, [this](SessionId to, wire::FrameType type, uint64_t id, Bytes payload) {
+                     Send(to, id, {type, std::move(payload)});
+                   }};
+  SequenceDispenser sequences_;
   SessionId next_session_ = 1;
   std::map<SessionId, std::unique_ptr<Session>> sessions_;
   obs::Registry& metrics_;

@@ -52,6 +52,7 @@ StorageClient::StorageClient(env::Loop& loop, env::Network& network, env::Random
                   commits_.OnUp(id);
                   chunks_.OnUp(id);
                   stream_.OnUp(id);
+                  peers_.OnUp(id);
                 },
                 [this](MemberId id) {
                   commits_.OnDown(id);
@@ -149,6 +150,8 @@ void StorageClient::OnFrame(MemberId from, wire::FrameType type, uint64_t reques
       return commits_.OnVerdicts(from, request_id, payload);
     case wire::FrameType::kStreamBatch:
       return stream_.OnBatch(from, request_id, payload);
+    case wire::FrameType::kPeerRequest:
+      return peers_.OnRequest(from, payload);
     case wire::FrameType::kError:
       if (!commits_.OnError(request_id, payload) && !chunks_.OnError(request_id, payload)) {
         stream_.OnError(from, request_id, payload);

@@ -23,6 +23,8 @@
 #include "writer-node/storage_client/applied_stream.h"
 #include "writer-node/storage_client/commit_pipe.h"
 #include "writer-node/storage_client/members.h"
+#include "writer-node/storage_client/peers.h"
+#include "writer-node/storage_client/sequence_client.h"
 #include "writer-node/storage_client/storage.h"
 
 namespace borealis::storage_client {
@@ -76,6 +78,8 @@ class StorageClient final : public Storage {
   MemberId stream_source() const { return stream_.source(); }
   // Requests whose bytes are kept for the stream.
   size_t kept_requests() const { return stream_.kept(); }
+  Peers& peers() { return peers_; }
+  SequenceClient& sequences() { return sequences_; }
 
   // ---- Storage
   Incarnation incarnation() const override { return incarnation_; }
@@ -144,6 +148,8 @@ class StorageClient final : public Storage {
   Incarnation incarnation_;
   bool opened_ = false;
   Members members_;
+  Peers peers_{&members_};
+  SequenceClient sequences_{&members_};
   CommitPipe commits_;
   // Of large transactions, apart from the rest, so that no small commit waits behind one. One is in
   // flight at a time: the next leaves when the members are done with it.
