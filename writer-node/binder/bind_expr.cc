@@ -285,12 +285,15 @@ ExprPtr Binder::BindCatalogExpr(const std::string& text, Scope* scope, Clause cl
   if (!parsed.ok()) Rethrow(std::move(parsed.status()), -1);
   // Stored text qualifies every name that this path does not find.
   std::vector<std::string> path = std::exchange(path_, EffectivePath({"public"}));
+  const bool was_stored = std::exchange(in_stored_text_, true);
   try {
     ExprPtr out = BindExpr(**parsed, scope, clause);
+    in_stored_text_ = was_stored;
     path_ = std::move(path);
     return out;
   } catch (BindFailure& failure) {
     path_ = std::move(path);
+    in_stored_text_ = was_stored;
     failure.location = -1;  // it would be a place in another text
     throw;
   }

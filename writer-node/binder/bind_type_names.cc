@@ -4,6 +4,7 @@
 #include "common/sql/types/object_names.h"
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_expr_internal.h"
+#include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/sql_types.h"
 
 namespace borealis::binder {
@@ -11,6 +12,19 @@ namespace {
 
 // Bounds domain constraints that convert to other domains, or to their own.
 constexpr int kDomainNestingMax = 16;
+
+// Checks USAGE on a schema that the statement itself names: now, since DDL has no plan, and again
+// whenever the plan runs. Views and stored expressions were checked when they were defined.
+sql::SqlStatus RequireSchemaUsage(Binder& binder, const std::string& name) {
+  const catalog::SchemaDescriptor* schema = binder.catalog_.FindSchema(name);
+  if (schema == nullptr || name == "pg_catalog" || binder.view_ != nullptr ||
+      binder.in_stored_text_ || binder.options_.text.empty()) {
+    return {};
+  }
+  binder.out_->privileges.push_back({.object = schema->oid});
+  return catalog::RoleAccess(binder.catalog_, binder.options_.role)
+      .RequireOnSchema(schema->oid, catalog::kUsagePrivilege);
+}
 
 // Returns the schemas in which to look for the last part of `name`.
 std::vector<std::string> SchemasToSearch(Binder& binder, const parser::QualifiedName& name,
@@ -29,6 +43,9 @@ std::vector<std::string> SchemasToSearch(Binder& binder, const parser::Qualified
   if (schema != "pg_catalog" && schema != "information_schema" &&
       binder.catalog_.FindSchema(schema) == nullptr) {
     Fail("3F000", "schema \"" + schema + "\" does not exist", location);
+  }
+  if (sql::SqlStatus usable = RequireSchemaUsage(binder, schema); !usable.ok()) {
+    Rethrow(std::move(usable), location);
   }
   return {schema};
 }
@@ -104,6 +121,7 @@ sql::SqlResult<std::optional<sql::Datum>> ReadObjectLiteral(Binder& binder, cons
       !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
   if (!named || number || text == "-") return std::optional<sql::Datum>();
   SQL_ASSIGN_OR_RETURN(const auto parts, sql::SplitQualifiedName(text));
+  if (parts.size() > 1) SQL_RETURN_IF_ERROR(RequireSchemaUsage(binder, parts[parts.size() - 2]));
   if (const auto found = FindNamedObject(binder.catalog_, binder.path(), type.oid, text)) {
     binder.out_->names.push_back({type.oid, std::string(text), *found});
     return std::optional(sql::Datum::Int(*found));

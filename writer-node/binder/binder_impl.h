@@ -278,6 +278,7 @@ class Binder {
   const catalog::PinnedQuery* view_ = nullptr;  // its definition
   std::vector<catalog::Oid> open_views_;
   bool defining_view_ = false;
+  bool in_stored_text_ = false;                 // within BindCatalogExpr()
   std::vector<NamedRelation> named_relations_;  // of the view that is being defined
   std::map<int, sql::TypeOid> named_types_;     // by location
   int locking_clauses_ = 0;

@@ -13,7 +13,7 @@ inline constexpr uint32_t kNeedsInsert = 1, kNeedsSelect = 2, kNeedsUpdate = 4, 
 
 // The binder lists these, and the session checks them at each execution.
 struct RequiredPrivilege {
-  catalog::Oid object = 0;  // a table, view or sequence
+  catalog::Oid object = 0;  // a table, view or sequence; or a schema, which needs USAGE
   catalog::Oid role = 0;    // a view's owner; 0: the current role
   uint32_t privileges = 0;  // all of them are needed
   // The privilege on each of these columns does instead of that on the table. If there are none,

@@ -101,6 +101,15 @@ SqlStatus CheckNesting(const sql::Type& type) {
 }
 
 SqlStatus RequireTypeUsage(const Context& c, const sql::Type& type) {
+  if (type.definition != nullptr && type.definition->element != 0) {
+    return RequireTypeUsage(c, sql::ElementType(type));
+  }
+  const TablePtr composite = c.catalog().FindTableByRowType(type.oid);
+  if (composite != nullptr && composite->kind == RelationKind::kComposite &&
+      !c.access().unrestricted() &&
+      c.access().Granted(catalog::AclKind::kType, composite->acl, composite->owner) == 0) {
+    return catalog::PermissionDenied("type", composite->name);
+  }
   const catalog::TypePtr user_type = c.catalog().FindTypeByOid(type.oid);
   if (user_type != nullptr && (c.access().On(*user_type) & catalog::kUsagePrivilege) == 0) {
     return catalog::PermissionDenied("type", user_type->name);

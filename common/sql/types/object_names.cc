@@ -47,6 +47,19 @@ std::string JoinName(const NameParts& name) {
   return out;
 }
 
+// Fails with 42501 if the name has a schema that the current role may not use.
+SqlStatus CheckUsageOfSchema(CatalogLookup& catalog, const NameParts& name, const IoContext& io) {
+  if (name.size() < 2) return {};
+  const std::string& schema = name[name.size() - 2];
+  const std::optional<uint32_t> id = catalog.Find(ObjectClass::kSchema, {schema});
+  if (!id ||
+      catalog.HasPrivilege(io.session->CurrentRoleOid(), ObjectClass::kSchema, *id, 0, 'U', false)
+          .value_or(true)) {
+    return {};
+  }
+  return {"42501", "permission denied for schema " + schema};
+}
+
 std::optional<std::string> QuotedNameOf(ObjectClass kind, uint32_t id, const IoContext& io) {
   CatalogLookup* catalog = LookupOf(io);
   const auto name = catalog != nullptr ? catalog->NameOf(kind, id) : std::nullopt;
@@ -101,6 +114,7 @@ SqlResult<uint32_t> FindTypeByText(std::string_view text, const IoContext& io) {
     if (info != nullptr) {
       type = info->oid;
     } else if (CatalogLookup* catalog = LookupOf(io)) {
+      SQL_RETURN_IF_ERROR(CheckUsageOfSchema(*catalog, *name, io));
       type = catalog->Find(ObjectClass::kType, *name).value_or(0);
     }
     if (type == 0) return SqlStatus("42704", "type \"" + JoinName(*name) + "\" does not exist");
@@ -221,6 +235,7 @@ SqlResult<uint32_t> FindObject(TypeOid type, std::string_view text, const IoCont
     }
     CatalogLookup* catalog = LookupOf(io);
     if (catalog == nullptr) return FeatureNotSupported("the name of an object here");
+    SQL_RETURN_IF_ERROR(CheckUsageOfSchema(*catalog, name, io));
     if (const auto found = catalog->Find(each.kind, name)) return *found;
     return SqlStatus(each.sqlstate,
                      std::string(each.noun) + " \"" + JoinName(name) + "\" does not exist");

@@ -34,6 +34,9 @@ sql::SqlStatus CheckRequired(const binder::RequiredPrivilege& required,
     if (missing == 0 || ColumnsAllow(access, *table, required.columns, missing)) return {};
     return catalog::PermissionDenied(catalog::RelationKindName(table->kind), table->name);
   }
+  if (required.privileges == 0 && snapshot.FindSchemaByOid(required.object) != nullptr) {
+    return require_usage(required.object);
+  }
   const catalog::SequencePtr sequence = snapshot.FindSequenceByOid(required.object);
   if (sequence == nullptr) {
     return {"42P01", "relation with OID " + std::to_string(required.object) + " does not exist"};
