@@ -120,10 +120,10 @@ void AddIdentity(RegistryBuilder* b) {
        SQL_BODY {
          SQL_SESSION_OR_RETURN(session);
          if (a[0].is_null()) return SqlStatus("22004", "SET requires parameter name");
-         SQL_ASSIGN_OR_RETURN(
-             std::string v,
-             session->SetSetting(a[0].string_value(), a[1].is_null() ? "" : a[1].string_value(),
-                                 a[2].is_true()));
+         std::optional<std::string> value;
+         if (!a[1].is_null()) value = a[1].string_value();
+         SQL_ASSIGN_OR_RETURN(std::string v,
+                              session->SetSetting(a[0].string_value(), value, a[2].is_true()));
          return PutText(v, out);
        })
       .strict = false;

@@ -70,12 +70,24 @@ class SessionContext {
   // 57014 once the statement was cancelled; asked for between batches.
   virtual SqlStatus CheckCancel() { return {}; }
 
-  // ---- other sessions of this writer
+  // ---- the sessions of all writers
   // pg_cancel_backend, pg_terminate_backend; false when there is no such session. A termination
   // with a timeout waits that long for the session's end, and answers false when it has not come.
   // 42501.
   virtual SqlResult<bool> SignalBackend(int32_t pid, bool terminate, int64_t timeout_ms) {
     return FeatureNotSupported("signalling a session here");
+  }
+  virtual SqlStatus SendNotification(std::string_view channel, std::string_view payload) {
+    return FeatureNotSupported("pg_notify here");
+  }
+  virtual std::vector<std::string> ListeningChannels() { return {}; }
+  virtual double NotificationQueueUsage() { return 0; }
+  virtual SqlResult<std::string> ExportSnapshot() {
+    return FeatureNotSupported("pg_export_snapshot here");
+  }
+  // An argument that is 0 matches all entries.
+  virtual SqlStatus ResetStatementStatistics(uint32_t role, uint32_t database, int64_t query_id) {
+    return FeatureNotSupported("pg_stat_statements_reset here");
   }
 
   // ---- settings
@@ -83,8 +95,9 @@ class SessionContext {
   virtual SqlResult<std::optional<std::string>> GetSetting(std::string_view name, bool missing_ok) {
     return FeatureNotSupported("current_setting here");
   }
-  // Answers the new value.
-  virtual SqlResult<std::string> SetSetting(std::string_view name, std::string_view value,
+  // Returns the new value. No value resets the setting.
+  virtual SqlResult<std::string> SetSetting(std::string_view name,
+                                            const std::optional<std::string>& value,
                                             bool is_local) {
     return FeatureNotSupported("set_config here");
   }

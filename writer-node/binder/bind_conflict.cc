@@ -95,7 +95,8 @@ std::vector<IndexId> InferArbiters(const TableRules& rules, const ConflictTarget
   const auto consider = [&](const catalog::IndexDescriptor& index,
                             const catalog::IndexExpressions& expressions) {
     if (!index.unique && !(index.is_exclusion() && target.keys.empty())) return;
-    if (target.keys.empty() || IsInferred(table, index, expressions, target)) {
+    const bool valid = index.state == catalog::IndexState::kPublic;
+    if (target.keys.empty() || (valid && IsInferred(table, index, expressions, target))) {
       out.push_back(index.id);
     }
   };

@@ -14,7 +14,8 @@ constexpr uint64_t kIdsAtOnce = 64;
 
 }  // namespace
 
-Catalog::Catalog(txn::TxnManager* manager) : manager_(manager) {
+Catalog::Catalog(txn::TxnManager* manager, storage_client::SequenceClient* sequences)
+    : manager_(manager), sequences_(sequences) {
   latest_ = std::make_shared<const CatalogSnapshot>();
   manager_->storage()->AddObserver(this);
 }
@@ -258,7 +259,7 @@ Status Catalog::UseCatalog(txn::Txn* txn) {
 // ---- ids
 
 Status Catalog::Autonomous(const std::function<Status(txn::Txn*)>& body,
-                           std::chrono::milliseconds lock_timeout) {
+                           std::chrono::milliseconds lock_timeout, Version* committed_at) {
   for (int tries = 0; tries < kAutonomousTriesMax; ++tries) {
     auto txn = manager_->Begin({});
     // The first try trusts the local version: certification proves it. Later ones take a strong
@@ -274,6 +275,7 @@ Status Catalog::Autonomous(const std::function<Status(txn::Txn*)>& body,
     if (stale) continue;
     RETURN_IF_ERROR(status);
     Result<txn::CommitResult> committed = txn->Commit();
+    if (committed.ok() && committed_at != nullptr) *committed_at = committed->version;
     // Of an unknown outcome at worst a range of ids is lost: go on with the next.
     if (committed.ok()) return Status::Ok();
     if (committed.code() != Code::kConflict && committed.code() != Code::kOutcomeUnknown) {

@@ -14,9 +14,14 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/env/fiber.h"
+#include "common/wire/sequences.h"
 #include "writer-node/catalog/snapshot.h"
 #include "writer-node/storage_client/storage.h"
 #include "writer-node/txn/txn.h"
+
+namespace borealis::storage_client {
+class SequenceClient;
+}  // namespace borealis::storage_client
 
 namespace borealis::catalog {
 
@@ -34,7 +39,8 @@ struct BootstrapOptions {
 class Catalog : public storage_client::StreamObserver {
  public:
   // Borrows the manager (and its storage), which must outlive it. Adds itself as an observer.
-  explicit Catalog(txn::TxnManager* manager);
+  // Without `sequences`, every draw from a sequence is a transaction.
+  explicit Catalog(txn::TxnManager* manager, storage_client::SequenceClient* sequences = nullptr);
   ~Catalog() override;
   Catalog(const Catalog&) = delete;
   Catalog& operator=(const Catalog&) = delete;
@@ -72,26 +78,28 @@ class Catalog : public storage_client::StreamObserver {
   // False after a gap in the stream, until somebody asks for a version: Latest() stands still.
   bool follows_stream() const { return loaded_; }
 
-  // ---- sequences
-  // nextval: from a cached range of this writer, refilled by an autonomous transaction. Never
-  // rolled back. `sequence` comes from the statement's snapshot: its epoch invalidates older
-  // ranges. Exhausted: kResourceExhausted with PostgreSQL's message (SQLSTATE 2200H). `txn`: the
-  // caller's transaction, in case the sequence was made in it (then its state is only there); may
-  // be null. kDeadlineExceeded when another transaction has held the sequence for 100 ms (by
-  // TRUNCATE
-  // ... RESTART IDENTITY or DROP): nothing has happened, ask again.
+  // ---- sequences (docs/design/sequences.md)
+  // Returns the next values, at least one and at most `count`. They are never rolled back. `txn` is
+  // the caller's transaction, in case that has created or reset the sequence; it may be null.
+  // kResourceExhausted with PostgreSQL's message when there are no more. kDeadlineExceeded when
+  // another transaction has held the sequence for 100 ms: nothing has happened, ask again.
+  Result<wire::SequenceRun> DrawValues(txn::Txn* txn, const SequenceDescriptor& sequence,
+                                       uint64_t count);
+  // Draws one value.
   Result<int64_t> NextVal(txn::Txn* txn, const SequenceDescriptor& sequence);
-  // setval(seq, value, is_called): autonomous; raises the epoch. kInvalidArgument when out of
-  // bounds (22003); kDeadlineExceeded as for NextVal.
+  // Gives back the unused end of a draw. It is a gap if values were drawn since.
+  void ReturnValues(TableId sequence, const wire::SequenceRun& unused);
+  // Implements setval, which is not rolled back. kInvalidArgument when out of bounds;
+  // kDeadlineExceeded as for DrawValues.
   Status SetVal(txn::Txn* txn, const SequenceDescriptor& sequence, int64_t value, bool is_called);
-  // last_value and is_called as SELECT from the sequence shows them: exact if this writer took the
-  // last range, else the end of that range.
+  // last_value and is_called as SELECT from the sequence shows them.
   struct SequenceState {
     int64_t last_value = 1;
     bool is_called = false;
   };
   Result<SequenceState> ReadSequence(txn::Txn* txn, const SequenceDescriptor& sequence);
-  // Does the same and gives up the rest of this writer's range, for a caller that writes the state.
+  // Does the same for a caller that writes the state. Its commit fails if a value is drawn
+  // meanwhile.
   Result<SequenceState> TakeOverSequence(txn::Txn* txn, const SequenceDescriptor& sequence);
 
   // Drops a session's temporary schema with all that is in it, if it exists, in a transaction of
@@ -118,16 +126,6 @@ class Catalog : public storage_client::StreamObserver {
     uint64_t next = 0;
     uint64_t end = 0;
   };
-  // Values first, first + increment, ... `left` of them, cached under `epoch`.
-  struct SequenceRange {
-    explicit SequenceRange(env::Loop& loop) : mutex(loop) {}
-    uint64_t epoch = 0;
-    int64_t next = 0;
-    uint64_t left = 0;
-    uint64_t size = 0;  // of the last refill
-    env::MonotonicTime refilled;
-    env::FiberMutex mutex;  // held by the fiber that refills
-  };
 
   Status Bootstrap(const BootstrapOptions& options);
   // Drops the temporary schemas that earlier processes of this writer have left behind.
@@ -137,13 +135,18 @@ class Catalog : public storage_client::StreamObserver {
   Status Apply(const PendingChange& change);
   void Trim();
   Result<uint64_t> NewId(ByteView counter, IdRange* range);
-  Status Refill(const SequenceDescriptor& sequence, SequenceRange* range);
+  Result<wire::SequenceReply> AskDispenser(wire::SequenceRequest::Action action, TableId sequence,
+                                           uint64_t count = 0);
+  Result<wire::SequenceRun> Reserve(const SequenceDescriptor& sequence, uint64_t count,
+                                    const wire::SequenceReply& advice);
   // Runs a short transaction of its own until it commits: ids, sequences. `body` may run several
   // times. kDeadlineExceeded when it has waited so long for a lock (0: it waits for ever).
   Status Autonomous(const std::function<Status(txn::Txn*)>& body,
-                    std::chrono::milliseconds lock_timeout = std::chrono::milliseconds(0));
+                    std::chrono::milliseconds lock_timeout = std::chrono::milliseconds(0),
+                    Version* committed_at = nullptr);
 
   txn::TxnManager* const manager_;
+  storage_client::SequenceClient* const sequences_;
   std::deque<Published> published_;
   std::vector<PendingChange> queued_;  // arrived while loading
   SnapshotPtr latest_;
@@ -154,7 +157,6 @@ class Catalog : public storage_client::StreamObserver {
   IdRange table_ids_;
   IdRange oids_;
   uint64_t row_ids_ = 0;
-  std::map<TableId, std::unique_ptr<SequenceRange>> sequence_ranges_;
   // What ForTxn made last of a transaction's own DDL. The transaction keeps it.
   struct Overlay {
     uint64_t writes = 0;  // Txn::system_writes() then

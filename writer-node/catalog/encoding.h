@@ -27,6 +27,8 @@ inline constexpr TableId kTypesTable{13};
 inline constexpr TableId kCollationsTable{14};
 inline constexpr TableId kObjectNamesTable{15};
 inline constexpr TableId kStatisticsTable{16};
+inline constexpr TableId kNotificationsTable{30};
+inline constexpr TableId kIndexBuildsTable{31};
 inline constexpr TableId kRoutinesTable{40};
 inline constexpr TableId kExtensionsTable{41};
 // The tables whose rows make up a CatalogSnapshot.
@@ -91,6 +93,7 @@ Bytes Encode(const NameRow& row);
 Result<NameRow> DecodeName(ByteView bytes);
 
 struct SequenceState {
+  // The descriptor's epoch, or the id of the reservation that ends at last_value.
   uint64_t epoch = 1;
   int64_t last_value = 1;
   bool is_called = false;

@@ -8,7 +8,6 @@
 #include "writer-node/spill/spill_map.h"
 
 namespace borealis::catalog {
-namespace {
 
 sql::SqlStatus DuplicatedKey(const TableDescriptor& table, const IndexDescriptor& index,
                              const sql::Row& values, const sql::EvalContext& eval) {
@@ -19,6 +18,8 @@ sql::SqlStatus DuplicatedKey(const TableDescriptor& table, const IndexDescriptor
   error.mutable_error().constraint_name = index.name;
   return error;
 }
+
+namespace {
 
 sql::SqlResult<std::vector<IndexEntry>> EntriesOfValues(const TableCodec& codec,
                                                         const IndexDescriptor& index,

@@ -53,6 +53,10 @@ sql::SqlStatus CheckKeyLength(const IndexDescriptor& index, ByteView key);
 std::string DescribeIndexValues(const TableDescriptor& table, const IndexDescriptor& index,
                                 const sql::Row& values, const sql::EvalContext& eval);
 
+// Returns the error 23505 of a unique index that cannot be built.
+sql::SqlStatus DuplicatedKey(const TableDescriptor& table, const IndexDescriptor& index,
+                             const sql::Row& values, const sql::EvalContext& eval);
+
 // Writes the entries of a secondary index that no other transaction can see yet, and records a READ
 // of the whole table. Fails with 23505 if a unique index would hold duplicates. If txn->failure()
 // is set afterwards, it describes the error better than the result does.

@@ -1,7 +1,12 @@
 // The views of the running server: settings, sessions, time zones and statistics.
+#include <algorithm>
+#include <cmath>
+
 #include "common/sql/datetime/time_zone.h"
 #include "common/sql/io.h"
 #include "common/sql/lock_view.h"
+#include "common/sql/session_context.h"
+#include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/virtual_schema.h"
 
 namespace borealis::catalog {
@@ -25,14 +30,37 @@ const std::string& DatabaseOf(const RowMaker& rows, const ActivityRow& session) 
   return session.database.empty() ? rows.catalog().database().name : session.database;
 }
 
+// Returns what all writers report. If they cannot be asked, the read fails.
+template <typename T>
+std::vector<T> FromAllWriters(RowMaker& rows,
+                              const std::function<sql::SqlResult<std::vector<T>>()>& ask) {
+  if (!ask) return {};
+  sql::SqlResult<std::vector<T>> answer = ask();
+  if (answer.ok()) return *std::move(answer);
+  rows.Fail(answer.status());
+  return {};
+}
+
+// Returns whether the current role may see what `role` runs.
+bool SeesWorkOf(const RowMaker& rows, Oid role) {
+  if (rows.context().session == nullptr) return true;
+  const RoleAccess access(rows.catalog(), rows.context().session->CurrentRoleOid());
+  return access.HasPrivilegesOf(role) || access.HasPrivilegesOf(kReadAllStatsRoleOid);
+}
+
+constexpr std::string_view kHiddenQuery = "<insufficient privilege>";
+
 void PgStatActivity(RowMaker& rows) {
-  if (!rows.context().activity) return;
-  for (const ActivityRow& session : rows.context().activity()) {
+  for (const ActivityRow& session : FromAllWriters(rows, rows.context().activity)) {
     const std::string& database = DatabaseOf(rows, session);
     rows.Add().Str("datname", database).Int("pid", session.pid).Str("usename", session.user);
     if (const auto found = rows.catalog().FindDatabase(database)) rows.Int("datid", found->oid);
     if (const auto role = rows.catalog().FindRole(session.user)) rows.Int("usesysid", role->oid);
-    rows.Str("application_name", session.application).Str("query", session.query);
+    rows.Str("application_name", session.application).Str("query", kHiddenQuery);
+    if (!SeesWorkOf(rows, session.role)) continue;
+    rows.Str("query", session.query).Int("query_id", session.query_id);
+    rows.NonEmpty("wait_event_type", session.wait_event_type);
+    rows.NonEmpty("wait_event", session.wait_event);
     rows.Str("backend_type", "client backend").NonEmpty("state", session.state);
     rows.Int("backend_start", session.started).Int("xact_start", session.transaction_started);
     rows.Int("query_start", session.query_started).Int("state_change", session.state_changed);
@@ -41,10 +69,50 @@ void PgStatActivity(RowMaker& rows) {
   }
 }
 
+// Planning is part of the execution time, and there are no blocks to count.
+void PgStatStatements(RowMaker& rows) {
+  for (const StatementRow& row : FromAllWriters(rows, rows.context().statements)) {
+    const auto calls = static_cast<double>(row.calls);
+    rows.Add().Int("userid", row.role).Int("dbid", row.database).Bool("toplevel", true);
+    rows.ZeroCounters().Int("calls", row.calls).Int("rows", row.rows);
+    const bool visible = SeesWorkOf(rows, row.role);
+    rows.Set("queryid", visible ? sql::Datum::Int(row.id) : sql::Datum());
+    rows.Str("query", visible ? row.query : kHiddenQuery);
+    rows.Set("total_exec_time", sql::Datum::Double(row.total_ms));
+    rows.Set("min_exec_time", sql::Datum::Double(row.min_ms));
+    rows.Set("max_exec_time", sql::Datum::Double(row.max_ms));
+    rows.Set("mean_exec_time", sql::Datum::Double(row.total_ms / calls));
+    rows.Set("stddev_exec_time", sql::Datum::Double(std::sqrt(row.squared_deviations / calls)));
+    for (const char* column :
+         {"total_plan_time", "min_plan_time", "max_plan_time", "mean_plan_time", "stddev_plan_time",
+          "blk_read_time", "blk_write_time", "temp_blk_read_time", "temp_blk_write_time",
+          "jit_generation_time", "jit_inlining_time", "jit_optimization_time",
+          "jit_emission_time"}) {
+      rows.Set(column, sql::Datum::Double(0));
+    }
+    rows.Set("wal_bytes", *sql::TextInput(sql::Type{sql::oid::kNumeric}, "0"));
+  }
+}
+
+void PgStatProgressCreateIndex(RowMaker& rows) {
+  for (const IndexBuildRow& build : FromAllWriters(rows, rows.context().index_builds)) {
+    rows.Add().Int("datid", build.database);
+    if (build.pid != 0) rows.Int("pid", build.pid);
+    if (const auto database = rows.catalog().FindDatabaseByOid(build.database)) {
+      rows.Str("datname", database->name);
+    }
+    if (!SeesWorkOf(rows, build.role)) continue;
+    rows.ZeroCounters().Int("relid", build.table).Int("index_relid", build.index);
+    rows.Str("command", build.command).Str("phase", build.phase);
+    rows.Int("tuples_total", std::max(build.rows_total, build.rows_done));
+    rows.Int("tuples_done", build.rows_done);
+  }
+}
+
 void PgStatDatabase(RowMaker& rows) {
   std::map<std::string, int64_t> sessions;
-  if (rows.context().activity) {
-    for (const ActivityRow& row : rows.context().activity()) ++sessions[DatabaseOf(rows, row)];
+  for (const ActivityRow& row : FromAllWriters(rows, rows.context().activity)) {
+    ++sessions[DatabaseOf(rows, row)];
   }
   for (const auto& [oid, database] : rows.catalog().databases()) {
     rows.Add().Int("datid", oid).Str("datname", database->name).ZeroCounters();
@@ -132,6 +200,8 @@ std::vector<VirtualSource> ActivitySources() {
   std::vector<VirtualSource> sources = {
       {"pg_settings", PgSettings},
       {"pg_stat_activity", PgStatActivity},
+      {"pg_stat_statements", PgStatStatements},
+      {"pg_stat_progress_create_index", PgStatProgressCreateIndex},
       {"pg_stat_database", PgStatDatabase},
       {"pg_prepared_statements", PgPreparedStatements},
       {"pg_cursors", PgCursors},

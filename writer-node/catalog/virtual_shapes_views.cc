@@ -241,6 +241,19 @@ constexpr VirtualShape kSystemViewShapes[] = {
      "n_distinct:float4 most_common_vals:anyarray most_common_freqs:_float4 "
      "histogram_bounds:anyarray correlation:float4 most_common_elems:anyarray "
      "most_common_elem_freqs:_float4 elem_count_histogram:_float4"},
+    // In PostgreSQL this is the view of an extension, version 1.10.
+    {12900, "pg_stat_statements",
+     "userid:oid dbid:oid toplevel:bool queryid:int8 query:text plans:int8 total_plan_time:float8 "
+     "min_plan_time:float8 max_plan_time:float8 mean_plan_time:float8 stddev_plan_time:float8 "
+     "calls:int8 total_exec_time:float8 min_exec_time:float8 max_exec_time:float8 "
+     "mean_exec_time:float8 stddev_exec_time:float8 rows:int8 shared_blks_hit:int8 "
+     "shared_blks_read:int8 shared_blks_dirtied:int8 shared_blks_written:int8 local_blks_hit:int8 "
+     "local_blks_read:int8 local_blks_dirtied:int8 local_blks_written:int8 temp_blks_read:int8 "
+     "temp_blks_written:int8 blk_read_time:float8 blk_write_time:float8 temp_blk_read_time:float8 "
+     "temp_blk_write_time:float8 wal_records:int8 wal_fpi:int8 wal_bytes:numeric "
+     "jit_functions:int8 jit_generation_time:float8 jit_inlining_count:int8 "
+     "jit_inlining_time:float8 jit_optimization_count:int8 jit_optimization_time:float8 "
+     "jit_emission_count:int8 jit_emission_time:float8"},
     {12033, "pg_tables",
      "schemaname:name tablename:name tableowner:name tablespace:name hasindexes:bool "
      "hasrules:bool hastriggers:bool rowsecurity:bool"},

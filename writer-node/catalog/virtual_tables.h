@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "common/sql/datum.h"
@@ -47,6 +48,56 @@ struct ActivityRow {
   std::string state = {};  // active, idle, idle in transaction; empty = none
   std::string query = {};
   std::string database = {};  // empty: the database of the catalog
+  Oid role = 0;               // that logged in
+  Oid database_oid = 0;
+  std::string wait_event_type = {};  // empty = none
+  std::string wait_event = {};
+  std::optional<int64_t> query_id = {};
+
+  // Lists what writers send one another.
+  static auto Fields(auto& r) {
+    return std::tie(r.pid, r.user, r.application, r.client_address, r.client_port, r.started,
+                    r.transaction_started, r.query_started, r.state_changed, r.state, r.query,
+                    r.database, r.role, r.database_oid, r.wait_event_type, r.wait_event,
+                    r.query_id);
+  }
+};
+
+// A row of pg_stat_statements.
+struct StatementRow {
+  Oid role = 0;
+  Oid database = 0;
+  int64_t id = 0;
+  std::string query = {};
+  int64_t calls = 0;
+  int64_t rows = 0;
+  double total_ms = 0;
+  double min_ms = 0;
+  double max_ms = 0;
+  double squared_deviations = 0;  // from the mean time, summed
+
+  static auto Fields(auto& r) {
+    return std::tie(r.role, r.database, r.id, r.query, r.calls, r.rows, r.total_ms, r.min_ms,
+                    r.max_ms, r.squared_deviations);
+  }
+};
+
+// A row of pg_stat_progress_create_index.
+struct IndexBuildRow {
+  int32_t pid = 0;  // 0: the build has outlived its session
+  Oid role = 0;
+  Oid database = 0;
+  Oid table = 0;
+  Oid index = 0;
+  std::string command = {};
+  std::string phase = {};
+  int64_t rows_total = 0;  // an estimate
+  int64_t rows_done = 0;
+
+  static auto Fields(auto& r) {
+    return std::tie(r.pid, r.role, r.database, r.table, r.index, r.command, r.phase, r.rows_total,
+                    r.rows_done);
+  }
 };
 
 struct PreparedRow {
@@ -75,7 +126,10 @@ struct VirtualContext {
   std::function<std::vector<PreparedRow>()> prepared;
   std::function<std::vector<CursorRow>()> cursors;
   std::function<std::vector<SettingRow>()> settings;
-  std::function<std::vector<ActivityRow>()> activity;
+  // These cover all writers, and may wait for them.
+  std::function<sql::SqlResult<std::vector<ActivityRow>>()> activity;
+  std::function<sql::SqlResult<std::vector<StatementRow>>()> statements;
+  std::function<sql::SqlResult<std::vector<IndexBuildRow>>()> index_builds;
   // Called now and then while rows are made: there may be very many.
   std::function<void()> give_way;
 };

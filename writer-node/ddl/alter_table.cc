@@ -7,6 +7,7 @@
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/online.h"
 #include "writer-node/ddl/options.h"
 #include "writer-node/ddl/tables.h"
 #include "writer-node/executor/deferred.h"
@@ -303,6 +304,8 @@ SqlStatus RunCommand(Context& c, const Relation& relation, const AlterCommand& c
 }  // namespace
 
 SqlStatus AlterTable(Context& c, const parser::AlterTableStmt& statement) {
+  SQL_ASSIGN_OR_RETURN(const bool done, ValidateBesideWriters(c, statement));
+  if (done) return {};
   SQL_ASSIGN_OR_RETURN(const Relation relation,
                        c.OpenRelation(statement.table, statement.if_exists));
   if (!relation) return {};

@@ -537,43 +537,15 @@ TEST(Catalog, ATransactionHasOneViewForAsLongAsItsDdlStays) {
   });
 }
 
-TEST(Sequences, AreUniqueAcrossWritersAndGrowTheirRanges) {
+// These writers have no leader to hand out values, so each draw is a reservation.
+TEST(Sequences, AreInOrderAcrossWriters) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
     EXPECT_EQ(a.Run("CREATE SEQUENCE s"), "");
     const SequencePtr s = b.catalog.Latest()->FindSequence("public", "s");
     ASSERT_TRUE(s);
-    EXPECT_EQ(*a.catalog.NextVal(nullptr, *s), 1);
-    EXPECT_EQ(*b.catalog.NextVal(nullptr, *s), 2);
-    std::set<int64_t> seen;
-    const uint64_t commits = a.storage.commits();
-    for (int i = 0; i < 500; ++i) {
-      EXPECT_TRUE(seen.insert(*a.catalog.NextVal(nullptr, *s)).second);
-      if (i % 10 == 0) {
-        EXPECT_TRUE(seen.insert(*b.catalog.NextVal(nullptr, *s)).second);
-      }
-    }
-    EXPECT_LT(a.storage.commits() - commits, 20u);  // ranges double
-  });
-}
-
-// Programs read on from the last id that they saw. A writer that is seldom asked for values must
-// not go on with those of long ago.
-TEST(Sequences, ARangeIsLeftBehindWhenOthersHaveHigherValues) {
-  InCluster([](FakeCluster&, Writer& a, Writer& b) {
-    EXPECT_EQ(a.Run("CREATE SEQUENCE shared; CREATE SEQUENCE alone"), "");
-    const SequencePtr shared = a.catalog.Latest()->FindSequence("public", "shared");
-    const SequencePtr alone = a.catalog.Latest()->FindSequence("public", "alone");
-    for (int i = 0; i < 8; ++i) {
-      EXPECT_TRUE(a.catalog.NextVal(nullptr, *shared).ok());
-      EXPECT_TRUE(a.catalog.NextVal(nullptr, *alone).ok());
-    }
-    const int64_t higher = *b.catalog.NextVal(nullptr, *shared);
-    EXPECT_GT(higher, 9);
-    EXPECT_TRUE(env::FiberSleep(std::chrono::milliseconds(1100)).ok());
-    EXPECT_GT(*a.catalog.NextVal(nullptr, *shared), higher);
-    // Without others nothing is left out.
-    EXPECT_EQ(*a.catalog.NextVal(nullptr, *alone), 9);
-    EXPECT_EQ(*b.catalog.NextVal(nullptr, *alone), 10);
+    for (int i = 1; i <= 20; ++i) EXPECT_EQ(*(i % 3 == 0 ? b : a).catalog.NextVal(nullptr, *s), i);
+    EXPECT_EQ(a.catalog.DrawValues(nullptr, *s, 10)->count, 10u);
+    EXPECT_EQ(*b.catalog.NextVal(nullptr, *s), 31);
   });
 }
 
@@ -581,8 +553,7 @@ TEST(Sequences, SetValIsSeenByOtherWritersAtTheirNextSnapshot) {
   InCluster([](FakeCluster&, Writer& a, Writer& b) {
     EXPECT_EQ(a.Run("CREATE SEQUENCE s"), "");
     SequencePtr s = b.catalog.Latest()->FindSequence("public", "s");
-    for (int i = 0; i < 8; ++i)
-      EXPECT_TRUE(b.catalog.NextVal(nullptr, *s).ok());  // b caches a range
+    for (int i = 0; i < 8; ++i) EXPECT_TRUE(b.catalog.NextVal(nullptr, *s).ok());
     EXPECT_TRUE(a.catalog.SetVal(nullptr, *s, 1000, true).ok());
     s = b.catalog.Latest()->FindSequence("public", "s");
     EXPECT_EQ(*b.catalog.NextVal(nullptr, *s), 1001);

@@ -78,6 +78,9 @@ SqlStatus CheckUsableForConstraint(const TableDescriptor& table, const IndexDesc
   if (table.ConstraintOf(index.id) != nullptr) {
     return {"55000", "index " + name + " is already associated with a constraint"};
   }
+  if (index.state != catalog::IndexState::kPublic) {
+    return {"55000", "index " + name + " is not valid"};
+  }
   std::string problem;
   for (size_t i = index.columns.size(); i > 0; --i) {
     const IndexColumn& key = index.columns[i - 1];

@@ -6,6 +6,7 @@
 
 #include "writer-node/ddl/schemas.h"
 #include "writer-node/ddl/sequences.h"
+#include "writer-node/ddl/steps.h"
 #include "writer-node/ddl/types.h"
 
 namespace borealis::ddl {
@@ -95,6 +96,17 @@ bool MayLeaveDefaultsBehind(const catalog::CatalogSnapshot& catalog, const Objec
   });
 }
 
+// Those who still read the index see it at their snapshots, so one step is enough.
+SqlStatus DropIndexConcurrently(Context& c, const Object& index) {
+  const TableId id = c.catalog().FindTableByOid(index.oid)->id;
+  SQL_RETURN_IF_ERROR(HoldForSteps(c, id));
+  return RunChangingStep(c, id, [&](Context& step) {
+    const TablePtr table = step.catalog().FindTable(id);
+    const bool gone = table == nullptr || IndexByOid(*table, index.part) == nullptr;
+    return gone ? SqlStatus() : DropObjects(step, {index}, /*cascade=*/false);
+  });
+}
+
 }  // namespace
 
 SqlStatus Drop(Context& c, const parser::DropStmt& statement) {
@@ -116,6 +128,7 @@ SqlStatus Drop(Context& c, const parser::DropStmt& statement) {
     if (!statement.if_exists) return missing;
     c.Notice("00000", missing.message() + ", skipping");
   }
+  if (statement.concurrently && !objects.empty()) return DropIndexConcurrently(c, objects.front());
   std::vector<catalog::SequencePtr> unchecked;
   std::erase_if(objects, [&](const Object& object) {
     if (statement.cascade || !MayLeaveDefaultsBehind(c.catalog(), object)) return false;

@@ -60,6 +60,7 @@ SqlStatus FindReferencedKey(const TableDescriptor& parent, const std::vector<std
     std::vector<ColumnId> columns;
     for (const IndexColumn& column : index.columns) columns.push_back(column.column);
     const bool matches = index.unique && index.predicate_sql.empty() &&
+                         index.state == catalog::IndexState::kPublic &&
                          std::ranges::is_permutation(columns, key->ref_columns);
     deferrable |= matches && index.deferrable;
     if (matches && !index.deferrable) key->index = index.id;

@@ -7,6 +7,7 @@
 #include "common/sql/key.h"
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/ddl/expressions.h"
+#include "writer-node/ddl/online.h"
 #include "writer-node/ddl/operator_classes.h"
 #include "writer-node/ddl/options.h"
 #include "writer-node/ddl/rows.h"
@@ -95,12 +96,14 @@ SqlResult<IndexColumn> MakeKey(Context& c, const TableDescriptor& table,
   return key;
 }
 
-SqlStatus RebuildIndexes(Context& c, TableId id, IndexId only) {
+SqlStatus RebuildIndexes(Context& c, TableId id, IndexId only, bool concurrently) {
+  if (concurrently) return ReindexConcurrently(c, id, only);
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(id));
   SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), table, "REINDEX INDEX"));
   // The primary index is the rows themselves: there is nothing to rebuild it from.
-  for (const IndexDescriptor& index : table.secondary) {
+  for (IndexDescriptor& index : table.secondary) {
     if (only && index.id != only) continue;
+    index.state = catalog::IndexState::kPublic;
     SQL_RETURN_IF_ERROR(RenumberIndexes(c, &table, index.id));
     SQL_RETURN_IF_ERROR(FillIndex(c, table, index));
   }
@@ -123,7 +126,7 @@ SqlStatus ReindexMany(Context& c, const parser::ReindexStmt& statement) {
   for (const auto& [id, table] : c.catalog().tables()) {
     if (table->secondary.empty() || !c.RequireUserTable(*table).ok()) continue;
     if (statement.object && table->schema != name) continue;
-    SQL_RETURN_IF_ERROR(RebuildIndexes(c, id, IndexId()));
+    SQL_RETURN_IF_ERROR(RebuildIndexes(c, id, IndexId(), statement.concurrently));
   }
   return {};
 }
@@ -239,25 +242,34 @@ SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& tabl
   return index;
 }
 
-SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement) {
-  if (statement.concurrently) {
-    SQL_RETURN_IF_ERROR(c.host().RequireOwnTransaction("CREATE INDEX CONCURRENTLY"));
-  }
+SqlResult<TablePtr> OpenTableToIndex(Context& c, const parser::CreateIndexStmt& statement) {
   SQL_ASSIGN_OR_RETURN(const Relation relation, c.OpenRelation(statement.table, false));
   if (relation.kind() != ObjectKind::kTable && relation.kind() != ObjectKind::kMaterializedView) {
     return SqlStatus("42809", "cannot create index on relation " + Quoted(relation.name()))
         .WithDetail("This operation is not supported for " + KindName(relation.kind()) + "s.");
   }
-  TableDescriptor table = *relation.table;
+  return relation.table;
+}
+
+SqlResult<std::optional<IndexDescriptor>> DefineIndex(Context& c, const TableDescriptor& table,
+                                                      const parser::CreateIndexStmt& statement) {
   SQL_RETURN_IF_ERROR(c.access().RequireOnSchema(table.schema_oid, catalog::kCreatePrivilege));
   SQL_ASSIGN_OR_RETURN(IndexDescriptor index, DescribeIndex(c, table, statement));
   index.name = statement.name.empty() ? ChooseIndexName(c, table, index, "idx") : statement.name;
   SQL_ASSIGN_OR_RETURN(const bool free,
                        c.CheckNameIsFree(table.schema, index.name, statement.if_not_exists));
-  if (!free) return {};
+  return free ? std::optional(std::move(index)) : std::nullopt;
+}
+
+SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement) {
+  if (statement.concurrently) return CreateIndexConcurrently(c, statement);
+  SQL_ASSIGN_OR_RETURN(const TablePtr found, OpenTableToIndex(c, statement));
+  TableDescriptor table = *found;
+  SQL_ASSIGN_OR_RETURN(std::optional<IndexDescriptor> index, DefineIndex(c, table, statement));
+  if (!index) return {};
   SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), table, "CREATE INDEX"));
-  index.id = NextIndexId(&table);
-  table.secondary.push_back(std::move(index));
+  index->id = NextIndexId(&table);
+  table.secondary.push_back(*std::move(index));
   SQL_RETURN_IF_ERROR(c.Put(&table));
   return FillIndex(c, table, table.secondary.back());
 }
@@ -276,7 +288,7 @@ SqlStatus Reindex(Context& c, const parser::ReindexStmt& statement) {
   } else if (relation.table->secondary.empty() && !relation.table->has_primary_key()) {
     c.Notice("00000", "table " + Quoted(relation.name()) + " has no indexes to reindex");
   }
-  return RebuildIndexes(c, relation.table->id, relation.index);
+  return RebuildIndexes(c, relation.table->id, relation.index, statement.concurrently);
 }
 
 }  // namespace borealis::ddl

@@ -1,6 +1,7 @@
 // Defines indexes.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,11 @@ SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& tabl
                                          const parser::CreateIndexStmt& statement);
 SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement);
 SqlStatus Reindex(Context& c, const parser::ReindexStmt& statement);
+
+SqlResult<TablePtr> OpenTableToIndex(Context& c, const parser::CreateIndexStmt& statement);
+// Returns the statement's index, without an id; none, with a notice, if IF NOT EXISTS applies.
+SqlResult<std::optional<IndexDescriptor>> DefineIndex(Context& c, const TableDescriptor& table,
+                                                      const parser::CreateIndexStmt& statement);
 
 // Returns the table's index with that id, which must exist.
 IndexDescriptor* MutableIndex(TableDescriptor* table, IndexId index);

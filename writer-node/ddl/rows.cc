@@ -9,6 +9,7 @@
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/catalog/reference_key.h"
 #include "writer-node/ddl/expressions.h"
+#include "writer-node/ddl/indexes.h"
 
 namespace borealis::ddl {
 namespace {
@@ -211,14 +212,16 @@ SqlStatus ValidateForeignKey(Context& c, const TableDescriptor& table,
 
 SqlStatus RenumberIndexes(Context& c, TableDescriptor* table, IndexId only) {
   std::map<IndexId, IndexId> moved;
-  const auto renumber = [&](IndexDescriptor* index) {
-    if (only && index->id != only) return;
-    moved[index->id] = table->next_index;
-    index->id = table->next_index;
-    table->next_index = table->next_index.Next();
+  const auto renumber = [&](const IndexDescriptor& index) {
+    if (!only || index.id == only) moved[index.id] = NextIndexId(table);
   };
-  renumber(&table->primary);
-  for (IndexDescriptor& index : table->secondary) renumber(&index);
+  renumber(table->primary);
+  for (const IndexDescriptor& index : table->secondary) renumber(index);
+  return MoveIndexes(c, table, moved);
+}
+
+SqlStatus MoveIndexes(Context& c, TableDescriptor* table, const std::map<IndexId, IndexId>& moved) {
+  for (const auto& [from, to] : moved) MutableIndex(table, from)->id = to;
   FollowIndexes(moved, table->id, table);
   for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(table->id)) {
     if (inbound.child->id == table->id) continue;

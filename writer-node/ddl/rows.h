@@ -31,6 +31,8 @@ SqlStatus ValidateForeignKey(Context& c, const TableDescriptor& table,
 // Gives one index, or all (none), new ids, under which they are empty. Stores the tables whose
 // foreign keys point at them; the caller stores `table`.
 SqlStatus RenumberIndexes(Context& c, TableDescriptor* table, IndexId only = IndexId());
+// Does the same with the given new ids.
+SqlStatus MoveIndexes(Context& c, TableDescriptor* table, const std::map<IndexId, IndexId>& moved);
 
 // Writes rows into a table whose indexes no other transaction can see yet. Borrows its arguments.
 class RowLoader {

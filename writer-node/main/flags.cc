@@ -198,7 +198,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       Named("memory-limit",
             "Memory budget; 0: the limit of the cgroup, or else half of the machine's memory."),
       0, 0, int64_t{1} << 46);
-  auto connections = registry.Int(Named("max-connections", "Sessions at once."), 100, 1, 100000);
+  auto connections = registry.Int(Named("max-connections", "Sessions at once."), 1000, 1, 100000);
   auto snapshot_age = registry.Time(
       Named("snapshot-age-max",
             "Reads at a snapshot that is held for longer fail with 72000, so that old versions of "

@@ -30,7 +30,7 @@ struct Flags {
   txn::TxnManager::SnapshotLimits snapshots;
   std::string temp_directory;
   uint64_t memory_limit = 0;  // 0: from the cgroup or the machine
-  size_t connections_max = 100;
+  size_t connections_max = 1000;
   env::Duration drain_timeout{};
   bool chaos_enabled = false;
   std::string log_level;

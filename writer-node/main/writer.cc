@@ -1,8 +1,10 @@
 #include "writer-node/main/writer.h"
 
 #include "writer-node/catalog/ddl.h"
+#include "writer-node/session/abandoned_builds.h"
 #include "writer-node/session/access/builtin_objects.h"
 #include "writer-node/session/access/passwords.h"
+#include "writer-node/session/cluster_view.h"
 
 namespace borealis::writer_main {
 namespace {
@@ -20,12 +22,13 @@ constexpr milliseconds kFenceTimeout{1000};
 constexpr int kSuperuserAttempts = 20;
 
 session::Services MakeServices(env::Loop& loop, txn::TxnManager& txns, catalog::Catalog& catalog,
-                               const obs::Logger& logger) {
+                               storage_client::Peers& peers, const obs::Logger& logger) {
   session::Services services;
   services.loop = &loop;
   services.random = &env::SystemRandom();
   services.txns = &txns;
   services.catalog = &catalog;
+  services.peers = &peers;
   services.logger = logger.Component("session");
   return services;
 }
@@ -55,13 +58,14 @@ Writer::Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network,
                flags.storage),
       reader_(&storage_),
       txns_(&storage_, &reader_, flags.snapshots),
-      catalog_(&txns_),
+      catalog_(&txns_, &storage_.sequences()),
       sweeper_(
           &txns_, &env::SystemRandom(),
           [rows = &metrics.AddCounter("borealis_writer_swept_rows_total",
                                       "Rows and index entries of dropped tables and indexes "
                                       "that this writer deleted.")](size_t n) { rows->Add(n); }),
-      sessions_(MakeServices(loop, txns_, catalog_, logger), metrics, MakeSessionOptions(flags)),
+      sessions_(MakeServices(loop, txns_, catalog_, storage_.peers(), logger), metrics,
+                MakeSessionOptions(flags)),
       fibers_(loop),
       password_(flags.superuser_password) {
   txns_.set_workspace(memory_.workspace());
@@ -102,6 +106,8 @@ void Writer::Boot() {
                                {"version", storage_.local_version()}});
       fibers_.Spawn("sweeper", [this] { sweeper_.Run(); });
       fibers_.Spawn("analyzer", [this] { analyzer_.Run(); });
+      fibers_.Spawn("index-builds", [this] { session::FinishAbandonedBuilds(sessions_); },
+                    {.stack_bytes = size_t{8} << 20});
       if (password_) fibers_.Spawn("password", [this] { WatchPassword(); });
       return Probe();
     }
@@ -115,6 +121,7 @@ void Writer::Boot() {
 
 Status Writer::BootOnce() {
   RETURN_IF_ERROR(storage_.Open(kBootTimeout));
+  RETURN_IF_ERROR(sessions_.cluster().ChoosePidSlot(storage_.incarnation()));
   if (!registered_) {
     RETURN_IF_ERROR(txns_.RegisterWriter(kBootTimeout));
     registered_ = true;

@@ -85,6 +85,7 @@ enum class StatementKind : uint8_t {
   kFetch,
   kCloseCursor,
   kDiscard,
+  kNotify,
   kCopy,
   kVacuum,
   kCheckpoint,

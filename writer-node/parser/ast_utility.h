@@ -41,6 +41,7 @@ enum class SetKind : uint8_t {
   kReset,            // RESET name
   kResetAll,         // RESET ALL
   kTransaction,      // SET TRANSACTION modes
+  kSnapshot,         // SET TRANSACTION SNAPSHOT value
   kSessionDefaults,  // SET SESSION CHARACTERISTICS AS TRANSACTION modes
 };
 struct SetStmt final : Statement {
@@ -97,8 +98,15 @@ struct CloseCursorStmt final : Statement {
   std::string name;  // "" for ALL
 };
 
-// UNLISTEN discards as well: there is no LISTEN, but pools send it.
-enum class DiscardKind : uint8_t { kAll, kPlans, kSequences, kTemporary, kListeners };
+enum class NotifyKind : uint8_t { kListen, kUnlisten, kNotify };
+struct NotifyStmt final : Statement {
+  NotifyStmt() : Statement(StatementKind::kNotify) {}
+  NotifyKind what = NotifyKind::kNotify;
+  std::string channel;  // "" for UNLISTEN *
+  std::string payload;
+};
+
+enum class DiscardKind : uint8_t { kAll, kPlans, kSequences, kTemporary };
 struct DiscardStmt final : Statement {
   DiscardStmt() : Statement(StatementKind::kDiscard) {}
   DiscardKind what = DiscardKind::kAll;

@@ -44,6 +44,14 @@ StatementPtr ConvertLock(const ::LockStmt* node) {
   return out;
 }
 
+StatementPtr ConvertNotify(NotifyKind what, const char* channel, const char* payload = nullptr) {
+  auto out = std::make_unique<NotifyStmt>();
+  out->what = what;
+  out->channel = Text(channel);
+  out->payload = Text(payload);
+  return out;
+}
+
 StatementPtr ConvertDiscard(const ::DiscardStmt* node) {
   auto out = std::make_unique<DiscardStmt>();
   switch (node->target) {
@@ -184,6 +192,13 @@ void ConvertSetInto(const ::VariableSetStmt* node, SetStmt* out) {
 
 StatementPtr Converter::ConvertSet(const ::VariableSetStmt* node) {
   auto out = std::make_unique<SetStmt>();
+  if (node->kind == VAR_SET_MULTI && Text(node->name) == "TRANSACTION SNAPSHOT") {
+    if (node->is_local) Unsupported("SET LOCAL TRANSACTION SNAPSHOT");
+    out->what = SetKind::kSnapshot;
+    ForEach<::Node>(node->args,
+                    [&](const ::Node* arg) { out->values.push_back(SetValueText(arg)); });
+    return out;
+  }
   ConvertSetInto(node, out.get());
   return out;
 }
@@ -283,11 +298,13 @@ StatementPtr Converter::ConvertUtility(const ::Node* node) {
       return ConvertDiscard(As<::DiscardStmt>(node));
     case T_LockStmt:
       return ConvertLock(As<::LockStmt>(node));
-    case T_UnlistenStmt: {
-      auto out = std::make_unique<DiscardStmt>();
-      out->what = DiscardKind::kListeners;
-      return out;
-    }
+    case T_ListenStmt:
+      return ConvertNotify(NotifyKind::kListen, As<::ListenStmt>(node)->conditionname);
+    case T_UnlistenStmt:
+      return ConvertNotify(NotifyKind::kUnlisten, As<::UnlistenStmt>(node)->conditionname);
+    case T_NotifyStmt:
+      return ConvertNotify(NotifyKind::kNotify, As<::NotifyStmt>(node)->conditionname,
+                           As<::NotifyStmt>(node)->payload);
     case T_VacuumStmt:
       return ConvertVacuum(As<::VacuumStmt>(node));
     case T_CheckPointStmt:

@@ -102,8 +102,6 @@ constexpr Name kNames[] = {
     {T_CreateRangeStmt, "CREATE TYPE ... AS RANGE"},
     {T_AlterTypeStmt, "ALTER TYPE"},
     {T_RuleStmt, "CREATE RULE"},
-    {T_NotifyStmt, "NOTIFY"},
-    {T_ListenStmt, "LISTEN"},
     {T_LoadStmt, "LOAD"},
     {T_ClusterStmt, "CLUSTER"},
     {T_LockStmt, "LOCK TABLE"},

@@ -335,6 +335,14 @@ void Encoder::BackendKeyData(int32_t pid, int32_t secret) {
   End();
 }
 
+void Encoder::Notification(int32_t pid, std::string_view channel, std::string_view payload) {
+  Begin('A');
+  PutU32BE(&buffer_, static_cast<uint32_t>(pid));
+  CString(channel);
+  CString(payload);
+  End();
+}
+
 void Encoder::ReadyForQuery(TransactionStatus status) {
   Begin('Z');
   buffer_.push_back(static_cast<char>(status));

@@ -161,6 +161,7 @@ class Encoder {
   void NegotiateProtocolVersion(uint32_t newest, const std::vector<std::string>& unknown);
   void ParameterStatus(std::string_view name, std::string_view value);
   void BackendKeyData(int32_t pid, int32_t secret);
+  void Notification(int32_t pid, std::string_view channel, std::string_view payload);
   void ReadyForQuery(TransactionStatus status);
   void Error(const ErrorFields& fields) { ErrorOrNotice('E', fields); }
   void Notice(const ErrorFields& fields) { ErrorOrNotice('N', fields); }

@@ -148,26 +148,21 @@ sql::SqlResult<int64_t> Session::NextVal(uint32_t oid) {
   if (block_.read_only() && block_.state() != IdleState()) {
     return SqlStatus("25006", "cannot execute nextval() in a read-only transaction");
   }
-  // A setval of another writer shows as a new epoch: the newest that is known counts, also one
-  // behind this transaction's snapshot. Where the statement has a strong version it is looked for
-  // there; else the stream brings it, milliseconds later.
+  // ALTER SEQUENCE voids the values of a larger CACHE. The newest epoch that is known counts, also
+  // one behind this transaction's snapshot.
   const auto raise = [&](const catalog::SnapshotPtr& seen) {
     const auto now = seen->FindSequenceByOid(oid);
     if (now != nullptr && now->epoch > sequence->epoch) sequence = now;
   };
-  txn::Txn* txn = block_.txn();
-  const bool strong =
-      txn != nullptr && txn->snapshot_is_strong() && txn->snapshot() != sequences_as_of_;
-  if (strong || (txn != nullptr && !services_.catalog->follows_stream())) {
-    if (const auto exact = services_.catalog->ForTxn(txn); exact.ok()) {
+  if (sequence->cache > 1 && block_.txn() != nullptr) {
+    if (const auto exact = services_.catalog->ForTxn(block_.txn()); exact.ok()) {
       raise((*exact)->ForDatabase(database_oid_));
     }
-    sequences_as_of_ = txn->snapshot();
   }
   raise(LatestCatalog());
   int64_t value = 0;
   SQL_RETURN_IF_ERROR(WithSequence(sequence->name, [&]() -> Status {
-    ASSIGN_OR_RETURN(value, services_.catalog->NextVal(block_.txn(), *sequence));
+    ASSIGN_OR_RETURN(value, sequence_cache_.Next(block_.txn(), *sequence));
     return Status::Ok();
   }));
   if (block_.txn() != nullptr) block_.txn()->NoteDrawnValue(oid, value);
@@ -189,6 +184,7 @@ sql::SqlResult<int64_t> Session::CurrVal(uint32_t oid) {
 sql::SqlResult<std::pair<int64_t, bool>> Session::SequenceState(uint32_t oid) {
   SQL_ASSIGN_OR_RETURN(catalog::SequencePtr sequence,
                        SequenceByOid(oid, catalog::kSelectPrivilege));
+  sequence_cache_.EndStatement();
   SQL_ASSIGN_OR_RETURN_BASE(const catalog::Catalog::SequenceState state,
                             services_.catalog->ReadSequence(block_.txn(), *sequence));
   return std::pair(state.last_value, state.is_called);
@@ -212,6 +208,7 @@ sql::SqlStatus Session::SetVal(uint32_t oid, int64_t value, bool is_called) {
     return services_.catalog->SetVal(block_.txn(), *sequence, value, is_called);
   }));
   if (block_.txn() != nullptr) block_.txn()->NoteSequenceSet();
+  sequence_cache_.Forget(sequence->id);
   if (is_called) {
     sequence_values_[oid] = value;
     last_sequence_ = oid;

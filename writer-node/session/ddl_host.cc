@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "writer-node/executor/deferred.h"
+#include "writer-node/session/cluster_view.h"
 
 namespace borealis::session {
 
@@ -57,6 +58,11 @@ sql::SqlResult<std::string> DdlHost::ClaimTemporarySchema() {
     temporary_schema_ = "pg_temp_" + std::to_string(unique);
   }
   return temporary_schema_;
+}
+
+std::shared_ptr<catalog::IndexBuildRow> DdlHost::ShowIndexBuild() {
+  return context_.manager().cluster().ShowIndexBuild(functions()->BackendPid(),
+                                                     context_.session_role());
 }
 
 sql::SqlStatus DdlHost::BeforeCommit() {

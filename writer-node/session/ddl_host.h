@@ -35,6 +35,8 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
                           const ddl::RowSink& sink) override;
   sql::SqlResult<std::string> ClaimTemporarySchema() override;
   void RequestOnCommitActions() override { has_on_commit_actions_ = true; }
+  std::shared_ptr<catalog::IndexBuildRow> ShowIndexBuild() override;
+  bool WriterIsStopping() override { return context_.manager().draining(); }
 
   sql::SqlStatus BeforeCommit() override;
   sql::SqlStatus OnDiscardTemporary() override;

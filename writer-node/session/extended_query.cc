@@ -227,6 +227,8 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
   if (it == portals_.end()) return {"34000", "portal \"" + name + "\" does not exist"};
   Portal& portal = it->second;
   NoteQuery(portal.query->text);
+  Portal counted;  // the statement may close its own portal
+  counted.query = portal.query;
   const parser::Statement* statement = portal.query->statement.get();
   bool auto_commit = false;
   if (block_.state() == IdleState() && statement != nullptr &&
@@ -258,6 +260,7 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
   } else if (outcome.suspended) {
     connection_.out().PortalSuspended();
   } else {
+    CountStatement(counted, outcome);
     connection_.out().CommandComplete(outcome.tag);
   }
   if (block_.state() == IdleState()) DropTransactionPortals();

@@ -52,7 +52,7 @@ bool Session::Login() {
     return Refuse("28000", "this server accepts only connections with TLS (sslmode=require)");
   }
   if (manager_->draining()) return Refuse("57P03", "the database system is shutting down");
-  if (!manager_->serving()) return Refuse("57P03", "the database system is starting up");
+  if (!manager_->Serves(pid_)) return Refuse("57P03", "the database system is starting up");
   if (packet.version_minor > 0 || !packet.unknown_options.empty()) {
     connection_.out().NegotiateProtocolVersion(3 << 16, packet.unknown_options);
   }

@@ -1,8 +1,9 @@
-// Shows and signals the other sessions of this writer.
+// Shows and signals the other sessions of all writers.
 #include <algorithm>
 #include <cstdlib>
 
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/session/cluster_view.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -11,16 +12,22 @@ namespace {
 // PostgreSQL waits as long, for clients that are just disconnecting.
 constexpr env::Duration kSessionsLeaveWait = std::chrono::seconds(5);
 
+template <typename T>
+sql::SqlResult<T> AsSqlResult(Result<T> result) {
+  if (!result.ok()) return sql::FromStatus(result.status());
+  return *std::move(result);
+}
+
 }  // namespace
 
-sql::SqlStatus Session::CheckMaySignal(const Session& target, bool terminate) {
+sql::SqlStatus Session::CheckMaySignal(catalog::Oid target_role, bool terminate) {
   const catalog::SnapshotPtr snapshot = StatementCatalog();
   const catalog::RoleAccess access(*snapshot, current_role());
-  if (!access.superuser() && catalog::RoleAccess(*snapshot, target.role_oid_).superuser()) {
+  if (!access.superuser() && catalog::RoleAccess(*snapshot, target_role).superuser()) {
     return {"42501", terminate ? "must be a superuser to terminate superuser process"
                                : "must be a superuser to cancel superuser query"};
   }
-  if (access.HasPrivilegesOf(target.role_oid_) ||
+  if (access.HasPrivilegesOf(target_role) ||
       access.HasPrivilegesOf(catalog::kSignalBackendRoleOid)) {
     return {};
   }
@@ -29,34 +36,34 @@ sql::SqlStatus Session::CheckMaySignal(const Session& target, bool terminate) {
                        " or member of pg_signal_backend"};
 }
 
-sql::SqlResult<bool> Session::AwaitSessions(const std::function<bool()>& gone,
+sql::SqlResult<bool> Session::AwaitSessions(const std::function<SqlResult<bool>()>& gone,
                                             env::Duration limit) {
   const env::MonotonicTime end = services_.loop->clock().Monotonic() + limit;
-  while (!gone()) {
-    if (services_.loop->clock().Monotonic() >= end) return false;
-    SQL_RETURN_IF_ERROR(Sleep(0.005));
+  while (true) {
+    SQL_ASSIGN_OR_RETURN(const bool done, gone());
+    if (done || services_.loop->clock().Monotonic() >= end) return done;
+    SQL_RETURN_IF_ERROR(Sleep(0.02));
   }
-  return true;
 }
 
 sql::SqlResult<bool> Session::SignalBackend(int32_t pid, bool terminate, int64_t timeout_ms) {
-  Session* target = manager_->Find(pid);
-  if (target == nullptr || !target->logged_in()) {
+  using Kind = SessionSignal::Kind;
+  ClusterView& cluster = manager_->cluster();
+  SQL_ASSIGN_OR_RETURN_BASE(const auto target, cluster.Sessions(pid));
+  if (target.empty()) {
     Warn("01000", "PID " + std::to_string(pid) + " is not a PostgreSQL backend process");
     return false;
   }
-  SQL_RETURN_IF_ERROR(CheckMaySignal(*target, terminate));
-  if (!terminate) {
-    target->CancelStatement();
-    return true;
-  }
-  target->Terminate();
-  if (timeout_ms == 0 || target == this) return true;
-  // The pid alone could be a later session's by then; the object is only compared.
-  SQL_ASSIGN_OR_RETURN(
-      const bool gone,
-      AwaitSessions([&] { return manager_->Find(pid) != target; },
-                    std::chrono::milliseconds(std::min<int64_t>(timeout_ms, INT32_MAX))));
+  SQL_RETURN_IF_ERROR(CheckMaySignal(target.front().role, terminate));
+  SQL_RETURN_IF_BASE_ERROR(cluster.Signal({terminate ? Kind::kTerminate : Kind::kCancel, pid}));
+  if (!terminate || timeout_ms == 0 || pid == pid_) return true;
+  const auto has_ended = [&]() -> SqlResult<bool> {
+    SQL_ASSIGN_OR_RETURN_BASE(const auto left, cluster.Sessions(pid));
+    return left.empty();
+  };
+  SQL_ASSIGN_OR_RETURN(const bool gone,
+                       AwaitSessions(has_ended, std::chrono::milliseconds(
+                                                    std::min<int64_t>(timeout_ms, INT32_MAX))));
   if (!gone) {
     Warn("01000", "backend with PID " + std::to_string(pid) + " did not terminate within " +
                       std::to_string(timeout_ms) + " milliseconds");
@@ -66,23 +73,21 @@ sql::SqlResult<bool> Session::SignalBackend(int32_t pid, bool terminate, int64_t
 
 sql::SqlStatus Session::RequireNoSessionsIn(const catalog::DatabaseDescriptor& database,
                                             bool terminate) {
-  const auto connected = [&] {
-    return manager_->Select(
-        [&](const Session& other) { return other.database_oid_ == database.oid; });
-  };
-  if (terminate) {
-    for (const Session* other : connected()) SQL_RETURN_IF_ERROR(CheckMaySignal(*other, true));
-  }
-  const auto gone = [&] {
-    const std::vector<Session*> others = connected();
-    for (Session* other : others) {
-      if (terminate && !other->terminate_) other->Terminate();
+  ClusterView& cluster = manager_->cluster();
+  size_t count = 0;
+  const auto gone = [&]() -> SqlResult<bool> {
+    SQL_ASSIGN_OR_RETURN_BASE(auto others, cluster.Sessions());
+    std::erase_if(others, [&](const auto& other) { return other.database_oid != database.oid; });
+    count = others.size();
+    if (!terminate) return count == 0;
+    for (const auto& other : others) SQL_RETURN_IF_ERROR(CheckMaySignal(other.role, true));
+    for (const auto& other : others) {
+      SQL_RETURN_IF_BASE_ERROR(cluster.Signal({SessionSignal::Kind::kTerminate, other.pid}));
     }
-    return others.empty();
+    return count == 0;
   };
   SQL_ASSIGN_OR_RETURN(const bool left, AwaitSessions(gone, kSessionsLeaveWait));
   if (left) return {};
-  const size_t count = connected().size();
   return SqlStatus("55006", "database \"" + database.name + "\" is being accessed by other users")
       .WithDetail(count == 1 ? "There is 1 other session using the database."
                              : "There are " + std::to_string(count) +
@@ -92,6 +97,7 @@ sql::SqlStatus Session::RequireNoSessionsIn(const catalog::DatabaseDescriptor& d
 void Session::NoteQuery(std::string_view text) {
   constexpr size_t kBytesShown = 1023;  // track_activity_query_size less its end mark
   last_query_.assign(sql::ClipUtf8(text, kBytesShown));
+  last_query_id_.reset();
 }
 
 catalog::ActivityRow Session::Activity() {
@@ -99,6 +105,13 @@ catalog::ActivityRow Session::Activity() {
   row.pid = pid_;
   row.user = user_;
   row.database = database_;
+  row.role = role_oid_;
+  row.database_oid = database_oid_;
+  row.query_id = last_query_id_;
+  if (waiting_) {
+    row.wait_event_type = "Client";
+    row.wait_event = "ClientRead";
+  }
   row.application = settings_.Text(SettingId::kApplicationName);
   const std::string& peer = connection_.peer_address();
   const size_t colon = peer.rfind(':');
@@ -125,25 +138,39 @@ catalog::ActivityRow Session::Activity() {
   return row;
 }
 
-std::vector<catalog::ActivityRow> Session::VisibleActivity() {
-  const catalog::SnapshotPtr snapshot = StatementCatalog();
-  const catalog::RoleAccess access(*snapshot, current_role());
-  std::vector<catalog::ActivityRow> rows;
-  for (Session* other : manager_->Select([](const Session&) { return true; })) {
-    catalog::ActivityRow row = other->Activity();
-    if (access.HasPrivilegesOf(other->role_oid_) ||
-        access.HasPrivilegesOf(catalog::kReadAllStatsRoleOid)) {
-      rows.push_back(std::move(row));
-      continue;
-    }
-    catalog::ActivityRow& hidden = rows.emplace_back();
-    hidden.pid = row.pid;
-    hidden.user = row.user;
-    hidden.database = row.database;
-    hidden.application = row.application;
-    hidden.query = "<insufficient privilege>";
+void Session::ConnectClusterViews() {
+  ClusterView* cluster = &manager_->cluster();
+  virtual_tables_.activity = [cluster] { return AsSqlResult(cluster->Sessions()); };
+  virtual_tables_.statements = [cluster] { return AsSqlResult(cluster->Statements()); };
+  virtual_tables_.index_builds = [cluster] { return AsSqlResult(cluster->IndexBuilds()); };
+}
+
+void Session::CountStatement(const Portal& portal, const Outcome& outcome) {
+  Query& query = *portal.query;
+  if (query.normalized == nullptr) {
+    std::string_view text = portal.literal_text.empty() ? query.own_text : portal.literal_text;
+    if (text.empty()) text = query.text;
+    // Utility statements keep their constants, as in PostgreSQL, unless one may be a password.
+    const bool secret = query.statement->kind == parser::StatementKind::kCreateRole ||
+                        query.statement->kind == parser::StatementKind::kAlterRole;
+    query.normalized = std::make_shared<const NormalizedQuery>(
+        NormalizeQuery(text, !IsPlanned(*query.statement) && !secret));
   }
-  return rows;
+  last_query_id_ = query.normalized->id;
+  const std::chrono::duration<double, std::milli> took =
+      services_.loop->clock().Monotonic() - statement_began_;
+  const int64_t rows = std::atoll(outcome.tag.c_str() + (outcome.tag.rfind(' ') + 1));
+  manager_->cluster().local_statements().Record(current_role(), database_oid_, *query.normalized,
+                                                took.count(), rows);
+}
+
+sql::SqlStatus Session::ResetStatementStatistics(uint32_t role, uint32_t database,
+                                                 int64_t query_id) {
+  if (!catalog::RoleAccess(*StatementCatalog(), current_role()).superuser()) {
+    return catalog::PermissionDenied("function", "pg_stat_statements_reset");
+  }
+  SQL_RETURN_IF_BASE_ERROR(manager_->cluster().ResetStatements({role, database, query_id}));
+  return {};
 }
 
 }  // namespace borealis::session

@@ -56,6 +56,8 @@ struct PlanScope {
 binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const PlanScope& scope,
                                     std::string_view text);
 
+struct NormalizedQuery;
+
 struct Query {
   SharedText text;                                     // what was given to Parse, for positions
   std::shared_ptr<const parser::Statement> statement;  // null: an empty query
@@ -68,6 +70,9 @@ struct Query {
   std::vector<catalog::StatisticsPtr> planned_statistics;  // of the plan's dependencies
 
   std::shared_ptr<Query> inner;  // the planned part of DECLARE, EXPLAIN and CREATE TABLE AS
+
+  std::string_view own_text;  // its part of `text`, if that has several statements
+  std::shared_ptr<const NormalizedQuery> normalized;  // set when it is first counted
 };
 using QueryPtr = std::shared_ptr<Query>;
 

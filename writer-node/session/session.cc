@@ -8,7 +8,6 @@ namespace borealis::session {
 namespace {
 
 constexpr env::Duration kLastWordsTimeout = std::chrono::seconds(2);
-constexpr std::string_view kTerminated = "terminating connection due to administrator command";
 
 }  // namespace
 
@@ -61,7 +60,7 @@ Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, i
   virtual_tables_.prepared = [this] { return PreparedRows(); };
   virtual_tables_.cursors = [this] { return CursorRows(); };
   virtual_tables_.settings = [this] { return settings_.Describe(); };
-  virtual_tables_.activity = [this] { return VisibleActivity(); };
+  ConnectClusterViews();
 }
 
 Session::~Session() = default;
@@ -108,8 +107,10 @@ bool Session::BeforeRead() {
     ready_wanted_ = false;
     ReadyForQuery();
   }
+  DeliverNotifications(/*catch_up=*/false);
   if (Ending()) {
-    SendFatal("57P01", std::string(kTerminated));
+    const SqlStatus reason = TerminationReason();
+    SendFatal(std::string(reason.sqlstate()), reason.message());
     return false;
   }
   connection_.ClearInterrupt();
@@ -118,8 +119,7 @@ bool Session::BeforeRead() {
                                            : SettingId::kIdleInTransactionSessionTimeout);
   // Inside an extended query the client is not idle: it has not sent Sync yet.
   if (limit > 0 && !in_extended_) {
-    connection_.set_read_deadline(services_.loop->clock().Monotonic() +
-                                  std::chrono::milliseconds(limit));
+    connection_.set_read_deadline(idle_since_ + std::chrono::milliseconds(limit));
   } else {
     connection_.set_read_deadline(std::nullopt);
   }
@@ -198,9 +198,11 @@ void Session::ReportSettings() {
 }
 
 void Session::ReadyForQuery() {
+  DeliverNotifications(/*catch_up=*/true);
   ReportSettings();
   connection_.out().ReadyForQuery(block_.status());
   if (!connection_.Flush().ok()) closed_ = true;
+  idle_since_ = services_.loop->clock().Monotonic();
 }
 
 void Session::ReportError(const SqlStatus& status) {

@@ -21,12 +21,15 @@
 #include "writer-node/session/cursor_position.h"
 #include "writer-node/session/lock_views.h"
 #include "writer-node/session/plan_cache.h"
+#include "writer-node/session/sequence_cache.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/settings.h"
 #include "writer-node/session/statement_context.h"
 #include "writer-node/session/transaction.h"
 
 namespace borealis::session {
+
+class Notifications;
 
 // A prepared statement: of Parse, or of PREPARE.
 struct Prepared {
@@ -91,6 +94,8 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   void Terminate();        // end with 57P01 now
   int32_t secret() const { return secret_; }
   bool logged_in() const { return slot_taken_; }
+  int32_t pid() const { return pid_; }
+  catalog::ActivityRow Activity();
 
  private:
   using SqlStatus = sql::SqlStatus;
@@ -144,15 +149,31 @@ class Session final : public sql::SessionContext, private StatementContext, publ
                             const catalog::CatalogSnapshot& snapshot) override;
 
   // ---- other_sessions.cc
-  SqlStatus CheckMaySignal(const Session& target, bool terminate);
+  SqlStatus CheckMaySignal(catalog::Oid target_role, bool terminate);
   // Returns false if `gone` is still false after the limit.
-  SqlResult<bool> AwaitSessions(const std::function<bool()>& gone, env::Duration limit);
+  SqlResult<bool> AwaitSessions(const std::function<SqlResult<bool>()>& gone, env::Duration limit);
   SqlResult<bool> SignalBackend(int32_t pid, bool terminate, int64_t timeout_ms) override;
   SqlStatus RequireNoSessionsIn(const catalog::DatabaseDescriptor& database,
                                 bool terminate) override;
-  catalog::ActivityRow Activity();
-  // Of other roles' sessions, a role without pg_read_all_stats sees only that they are there.
-  std::vector<catalog::ActivityRow> VisibleActivity();
+  void ConnectClusterViews();
+  // Counts a statement that has completed, for pg_stat_statements.
+  void CountStatement(const Portal& portal, const Outcome& outcome);
+  SqlStatus ResetStatementStatistics(uint32_t role, uint32_t database, int64_t query_id) override;
+
+  // ---- listen.cc
+  Notifications& notifications();
+  SqlStatus RunNotify(const parser::NotifyStmt& stmt, Outcome* outcome);
+  void Unlisten(const std::string& channel);
+  SqlStatus SendNotification(std::string_view channel, std::string_view payload) override;
+  std::vector<std::string> ListeningChannels() override;
+  double NotificationQueueUsage() override;
+  // Sends those that wait, if the session is between transactions.
+  void DeliverNotifications(bool catch_up);
+  SqlStatus TerminationReason() const;
+
+  // ---- exported_snapshots.cc
+  SqlResult<std::string> ExportSnapshot() override;
+  SqlStatus ImportSnapshot(const std::string& id);
 
   // ---- session.cc
   void Serve();
@@ -280,6 +301,7 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   // ---- nested.cc: StatementContext
   sql::SessionContext& functions() override { return *this; }
   const Services& services() override { return services_; }
+  SessionManager& manager() override { return *manager_; }
   const Settings& settings() override { return settings_; }
   TransactionBlock& block() override { return block_; }
   SqlResult<Portal> NestedPortal(const parser::Statement& statement, std::string_view text,
@@ -364,7 +386,7 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   SqlStatus Sleep(double seconds) override;
   SqlStatus CheckCancel() override;
   SqlResult<std::optional<std::string>> GetSetting(std::string_view name, bool missing_ok) override;
-  SqlResult<std::string> SetSetting(std::string_view name, std::string_view value,
+  SqlResult<std::string> SetSetting(std::string_view name, const std::optional<std::string>& value,
                                     bool is_local) override;
   SqlResult<int64_t> NextVal(uint32_t sequence) override;
   SqlStatus WithSequence(const std::string& name, const std::function<Status()>& use);
@@ -411,7 +433,8 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   std::map<std::string, Portal, std::less<>> portals_;
   std::map<uint32_t, int64_t> sequence_values_;  // currval
   std::optional<uint32_t> last_sequence_;
-  Version sequences_as_of_;  // the snapshot at which epochs were compared last
+  SequenceCache sequence_cache_{services_.catalog, &services_.loop->clock()};
+  Notifications* notifications_ = nullptr;  // owned by block_; null until it is needed
 
   // What ScopeFor() returned last, and for which catalog and search_path.
   PlanScope scope_;
@@ -429,6 +452,8 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   env::WallTime session_started_;
   env::WallTime state_changed_;
   std::string last_query_;
+  std::optional<int64_t> last_query_id_;
+  env::MonotonicTime idle_since_;  // of the last ReadyForQuery
 
   // The running statement.
   bool running_ = false;

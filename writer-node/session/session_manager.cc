@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/session/cluster_view.h"
+#include "writer-node/session/notification_hub.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -11,8 +13,9 @@ namespace {
 // Recursion over a statement's tree is bounded by the parser (kMaxDepth): this is enough for it,
 // and a stack costs only what was touched of it.
 constexpr size_t kStackBytes = 8u << 20;
-// Connections that have not logged in yet, beyond the slots of those that have.
-constexpr size_t kUnauthenticatedMax = 100;
+// Bounds for the number of connections that have not logged in yet.
+constexpr size_t kLoginsMin = 100;
+constexpr size_t kLoginsMax = 10000;
 constexpr size_t kReservedForSuperusers = 3;
 constexpr size_t kMockSecretBytes = 32;
 constexpr char kMockSecretFormat = 1;
@@ -38,6 +41,8 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
       options_(std::move(options)),
       metrics_(metrics),
       plans_(options_.plans_max),
+      cluster_(std::make_unique<ClusterView>(this, services_.peers)),
+      notifications_(std::make_unique<NotificationHub>(services_.txns->storage())),
       mock_secret_(services.random->FillBytes(kMockSecretBytes)),
       registry_(metrics),
       fibers_(*services.loop) {
@@ -78,14 +83,38 @@ Status SessionManager::LoadMockSecret(std::chrono::milliseconds timeout) {
 }
 
 int32_t SessionManager::NewPid() {
+  const int32_t base = cluster_->pid_slot() << kPidSessionBits;
   do {
-    next_pid_ = next_pid_ == INT32_MAX ? 1 : next_pid_ + 1;
-  } while (sessions_.contains(next_pid_));
-  return next_pid_;
+    last_number_ = last_number_ % ((1 << kPidSessionBits) - 1) + 1;
+  } while (sessions_.contains(base + last_number_));
+  return base + last_number_;
+}
+
+bool SessionManager::Serves(int32_t pid) const {
+  return serving_ && pid >> kPidSessionBits == cluster_->pid_slot();
+}
+
+// All clients of a full pool may connect at once.
+size_t SessionManager::LoginsMax() const {
+  return std::min(options_.connections_max + kLoginsMin, kLoginsMax);
+}
+
+// The connection that has been logging in for longest gives way, so those that never finish keep
+// nobody out.
+void SessionManager::MakeRoomForLogin() {
+  if (logging_in_.size() < LoginsMax()) return;
+  std::erase_if(logging_in_, [this](int32_t pid) {
+    const Session* session = Find(pid);
+    return session == nullptr || session->logged_in();
+  });
+  if (logging_in_.size() < LoginsMax()) return;
+  Find(logging_in_.front())->Terminate();
+  logging_in_.pop_front();
 }
 
 void SessionManager::Accept(std::unique_ptr<env::Stream> stream, bool read_only) {
-  if (stopping_ || sessions_.size() >= options_.connections_max + kUnauthenticatedMax) {
+  // One that gave way in its TLS handshake stays until that times out.
+  if (stopping_ || fibers_.size() >= options_.connections_max + 2 * LoginsMax()) {
     stream->Close();
     return;
   }
@@ -103,6 +132,8 @@ void SessionManager::RunSession(std::unique_ptr<env::Stream> stream, bool read_o
   Session session(this, std::move(stream), pid, secret);
   sessions_[pid] = &session;
   if (read_only) read_only_.insert(pid);
+  MakeRoomForLogin();
+  logging_in_.push_back(pid);
   if (stopping_) session.Terminate();
   session.Run();
   sessions_.erase(pid);
@@ -118,8 +149,8 @@ bool SessionManager::TakeSlot(bool superuser) {
 }
 
 void SessionManager::Cancel(int32_t pid, int32_t secret) {
-  auto it = sessions_.find(pid);
-  if (it != sessions_.end() && it->second->secret() == secret) it->second->CancelStatement();
+  const Status sent = cluster_->Signal({SessionSignal::Kind::kCancelRequest, pid, secret});
+  if (!sent.ok()) services_.logger.Warning("a cancel request was not passed on", {{"why", sent}});
 }
 
 Session* SessionManager::Find(int32_t pid) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <set>
@@ -22,14 +23,20 @@
 #include "writer-node/session/server_defaults.h"
 #include "writer-node/txn/txn.h"
 
+namespace borealis::storage_client {
+class Peers;
+}  // namespace borealis::storage_client
+
 namespace borealis::session {
 
+class ClusterView;
+class NotificationHub;
 class Session;
 
 struct SessionOptions {
   std::string writer_name;
   std::string software_version = "0.1.0";
-  size_t connections_max = 100;
+  size_t connections_max = 1000;
   env::Duration authentication_timeout = std::chrono::seconds(60);
   size_t plans_max = 2000;
   std::shared_ptr<const tls::Credentials> tls =
@@ -56,6 +63,7 @@ struct Services {
   env::Random* random = nullptr;  // fit for secrets
   txn::TxnManager* txns = nullptr;
   catalog::Catalog* catalog = nullptr;
+  storage_client::Peers* peers = nullptr;  // null: there are no other writers
   obs::Logger logger;
 };
 
@@ -90,7 +98,7 @@ class SessionManager {
   // Ends all sessions with 57P01 and waits, in a fiber that is no session's.
   void Stop();
 
-  // CancelRequest; no effect unless both agree.
+  // Handles a CancelRequest for a session of any writer; no effect unless both agree. Blocks.
   void Cancel(int32_t pid, int32_t secret);
   // Null when there is none; good until the caller's fiber waits.
   Session* Find(int32_t pid);
@@ -101,7 +109,8 @@ class SessionManager {
   size_t connections() const { return sessions_.size(); }
 
   // ---- for sessions
-  bool serving() const { return serving_; }
+  // Returns false also for a connection that got its pid before this writer had a slot.
+  bool Serves(int32_t pid) const;
   // 53300 when there are too many.
   bool TakeSlot(bool superuser);
   void ReturnSlot() { --logged_in_; }
@@ -113,17 +122,23 @@ class SessionManager {
   const std::shared_ptr<const ServerDefaults>& defaults() const { return defaults_; }
   bool IsReadOnly(int32_t pid) const { return read_only_.contains(pid); }
   obs::Histogram& recent_commits() { return *recent_commits_; }
+  ClusterView& cluster() { return *cluster_; }
+  NotificationHub& notifications() { return *notifications_; }
   const Bytes& mock_secret() const { return mock_secret_; }
 
  private:
   void RunSession(std::unique_ptr<env::Stream> stream, bool read_only);
   int32_t NewPid();
+  size_t LoginsMax() const;
+  void MakeRoomForLogin();
 
   const Services services_;
   const SessionOptions options_;
   const env::WallTime started_ = services_.loop->clock().Wall();
   SessionMetrics metrics_;
   PlanCache plans_;
+  const std::unique_ptr<ClusterView> cluster_;
+  const std::unique_ptr<NotificationHub> notifications_;
   Bytes mock_secret_;
   obs::Registry& registry_;
   uint64_t sessions_gauge_ = 0;
@@ -132,7 +147,8 @@ class SessionManager {
   bool stopping_ = false;
   env::TimerId drain_timer_ = env::TimerId::kNone;
   env::MonotonicTime drain_deadline_;
-  int32_t next_pid_ = 1;
+  int32_t last_number_ = 0;        // the session's part of the last pid
+  std::list<int32_t> logging_in_;  // pids, oldest first; some may have logged in since
   size_t logged_in_ = 0;
   std::map<int32_t, Session*> sessions_;  // by pid
   std::set<int32_t> read_only_;           // pids

@@ -35,7 +35,7 @@ parser::TransactionModes ModesFor(SettingId id, const std::string& value) {
 sql::SqlStatus Session::RunSet(const parser::SetStmt& stmt, Outcome* outcome) {
   using parser::SetKind;
   outcome->tag = stmt.what == SetKind::kReset || stmt.what == SetKind::kResetAll ? "RESET" : "SET";
-  if (stmt.what == SetKind::kTransaction) {
+  if (stmt.what == SetKind::kTransaction || stmt.what == SetKind::kSnapshot) {
     WarnOutsideBlock("SET TRANSACTION");
   } else if (stmt.local) {
     WarnOutsideBlock("SET LOCAL");
@@ -57,6 +57,8 @@ sql::SqlStatus Session::RunSet(const parser::SetStmt& stmt, Outcome* outcome) {
       return {};
     case SetKind::kTransaction:
       return block_.SetModes(stmt.modes);
+    case SetKind::kSnapshot:
+      return ImportSnapshot(stmt.values.at(0));
     case SetKind::kSessionDefaults:
       break;
   }
@@ -114,9 +116,10 @@ sql::SqlResult<std::optional<std::string>> Session::GetSetting(std::string_view 
   return value.status();
 }
 
-sql::SqlResult<std::string> Session::SetSetting(std::string_view name, std::string_view value,
+sql::SqlResult<std::string> Session::SetSetting(std::string_view name,
+                                                const std::optional<std::string>& value,
                                                 bool is_local) {
-  SQL_RETURN_IF_ERROR(ChangeSetting(name, std::string(value), is_local));
+  SQL_RETURN_IF_ERROR(ChangeSetting(name, value, is_local));
   return settings_.Show(name);
 }
 
@@ -128,9 +131,6 @@ sql::SqlStatus Session::RunDiscard(const parser::DiscardStmt& stmt, Outcome* out
     case parser::DiscardKind::kTemporary:
       outcome->tag = "DISCARD TEMP";
       return block_.DiscardTemporary();
-    case parser::DiscardKind::kListeners:
-      outcome->tag = "UNLISTEN";
-      return {};
     case parser::DiscardKind::kSequences:
       outcome->tag = "DISCARD SEQUENCES";
       break;
@@ -146,9 +146,11 @@ sql::SqlStatus Session::RunDiscard(const parser::DiscardStmt& stmt, Outcome* out
       SQL_RETURN_IF_ERROR(SetRole(default_role_, /*local=*/false));
       settings_.ResetAll();
       locks_.UnlockAll();
+      Unlisten("");
       SQL_RETURN_IF_ERROR(block_.DiscardTemporary());
       break;
   }
+  sequence_cache_.Clear();
   sequence_values_.clear();
   last_sequence_.reset();
   return {};

@@ -167,6 +167,15 @@ std::optional<std::string> TakeQuotedName(std::string_view* list) {
   return std::nullopt;
 }
 
+// These locales format alike, except for the currency symbol of to_char, which asks for the
+// setting.
+bool IsBuiltInLocale(std::string_view name) {
+  const std::string_view language = name.substr(0, name.find('.'));
+  const std::string encoding = FoldSettingText(name.substr(language.size()));
+  return (language.empty() || language == "C" || language == "POSIX" || language == "en_US") &&
+         (encoding.empty() || encoding == ".utf8" || encoding == ".utf-8");
+}
+
 }  // namespace
 
 std::string FoldSettingText(std::string_view text) {
@@ -203,6 +212,7 @@ SqlResult<std::string> CanonicalSettingValue(const SettingDefinition& definition
         "22023", R"(invalid value for parameter "default_text_search_config": ")" + value + "\"");
   }
   if (!definition.only_default) return value;
+  if (definition.name.starts_with("lc_") && IsBuiltInLocale(value)) return value;
   if (FoldSettingText(value) == FoldSettingText(definition.default_text)) {
     return std::string(definition.default_text);
   }

@@ -150,7 +150,7 @@ void AddOwn(std::vector<SettingDefinition>* all) {
                                      "Shows whether the current user is a superuser."))),
        Milliseconds(kLockTimeout, "lock_timeout", "0",
                     "Sets the maximum allowed duration of any wait for a lock."),
-       Internal(Number(kMaxConnections, "max_connections", "100", 1, 262143,
+       Internal(Number(kMaxConnections, "max_connections", "1000", 1, 262143,
                        "Sets the maximum number of concurrent connections.")),
        Text(kSearchPath, "search_path", "\"$user\", public",
             "Sets the schema search order for names that are not schema-qualified."),
@@ -199,6 +199,9 @@ void AddOnlyDefault(std::vector<SettingDefinition>* all) {
         ForSuperusers(Choice(kOther, "session_replication_role", "origin",
                              {"origin", "replica", "local"},
                              "Sets whether foreign keys are checked.")),
+        Text(kOther, "lc_monetary", "C", "Sets the locale of money: C, POSIX, C.UTF-8 or en_US."),
+        Text(kOther, "lc_numeric", "C", "Sets the locale of numbers: C, POSIX, C.UTF-8 or en_US."),
+        Text(kOther, "lc_time", "C", "Sets the locale of dates: C, POSIX, C.UTF-8 or en_US."),
         Text(kOther, "default_table_access_method", "heap", "Sets the table access method."),
         Text(kOther, "default_tablespace", "", "Sets the tablespace of new tables and indexes."),
         Text(kOther, "timezone_abbreviations", "Default",
@@ -327,9 +330,7 @@ void AddMonitoringSettings(std::vector<SettingDefinition>* all) {
 // None of these changes what a statement answers. One that could weaken a promise gets the stronger
 // behaviour: synchronous_commit = off still waits for the majority.
 void AddWithoutEffect(std::vector<SettingDefinition>* all) {
-  for (const std::string_view name : {"lc_messages", "lc_monetary", "lc_numeric", "lc_time"}) {
-    all->push_back(Text(kOther, name, "C", kNoEffect));
-  }
+  all->push_back(Text(kOther, "lc_messages", "C", kNoEffect));
   const SettingUnit kilobytes = SettingUnit::kKilobytes;
   all->insert(
       all->end(),

@@ -36,6 +36,7 @@ void Session::SimpleQuery(std::string_view borrowed) {
   for (size_t i = 0; i < statements->size() && !closed_; ++i) {
     Portal portal;
     portal.query = MakeQuery(text, std::move((*statements)[i].statement));
+    portal.query->own_text = (*statements)[i].text;
     if (!several_statements_) manager_->plans().Add(portal.query, ScopeFor(*LatestCatalog()));
     if (!RunSimpleStatement(&portal, i + 1 == statements->size())) return;
   }
@@ -95,6 +96,7 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
     FailStatement(status);
     return false;
   }
+  CountStatement(*portal, outcome);
   connection_.out().CommandComplete(outcome.tag);
   if (block_.state() == IdleState()) DropTransactionPortals();
   return true;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/session/cluster_view.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -79,11 +80,15 @@ NamedValues StoredSettings(const catalog::DatabaseDescriptor& database,
 
 sql::SqlStatus Session::EnterDatabase(const catalog::CatalogSnapshot& snapshot,
                                       const catalog::RoleDescriptor& role) {
-  const auto exceeds = [&](int32_t limit, const std::function<bool(const Session&)>& counts) {
-    return limit >= 0 && !role.superuser &&
-           manager_->Select(counts).size() > static_cast<size_t>(limit);
+  // The limits count the sessions of all writers, this one included. As in PostgreSQL, two logins
+  // at the same moment may both be refused.
+  const auto exceeds = [&](int32_t limit, catalog::Oid catalog::ActivityRow::*field,
+                           catalog::Oid oid) {
+    if (limit < 0 || role.superuser) return false;
+    const auto sessions = manager_->cluster().Sessions();
+    return !sessions.ok() || std::ranges::count(*sessions, oid, field) > limit;
   };
-  if (exceeds(role.connection_limit, [&](const Session& s) { return s.role_oid_ == role.oid; })) {
+  if (exceeds(role.connection_limit, &catalog::ActivityRow::role, role.oid)) {
     return {"53300", "too many connections for role \"" + user_ + "\""};
   }
   const std::string quoted = "\"" + database_ + "\"";
@@ -98,8 +103,7 @@ sql::SqlStatus Session::EnterDatabase(const catalog::CatalogSnapshot& snapshot,
         .WithDetail("User does not have CONNECT privilege.");
   }
   database_oid_ = database->oid;
-  if (exceeds(database->connection_limit,
-              [&](const Session& s) { return s.database_oid_ == database_oid_; })) {
+  if (exceeds(database->connection_limit, &catalog::ActivityRow::database_oid, database_oid_)) {
     return {"53300", "too many connections for database " + quoted};
   }
   unicode_ = database->unicode;

@@ -42,13 +42,14 @@ class StatementContext {
   // Returns what expressions are evaluated with. It also has CheckCancel() and Notify().
   virtual sql::SessionContext& functions() = 0;
   virtual const Services& services() = 0;
+  virtual SessionManager& manager() = 0;
   virtual const Settings& settings() = 0;
   virtual TransactionBlock& block() = 0;
   txn::Txn* txn() { return block().txn(); }
   // Returns the role whose privileges apply, and which owns new objects.
   virtual catalog::Oid current_role() = 0;
   virtual catalog::Oid session_role() = 0;
-  // Waits a few seconds for this writer's sessions to leave the database, and fails with 55006 if
+  // Waits a few seconds for all writers' sessions to leave the database, and fails with 55006 if
   // some stay. With `terminate` it ends them first.
   virtual sql::SqlStatus RequireNoSessionsIn(const catalog::DatabaseDescriptor& database,
                                              bool terminate) = 0;

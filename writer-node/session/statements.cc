@@ -38,6 +38,7 @@ void Session::BeginStatement() {
 }
 
 void Session::EndStatement() {
+  sequence_cache_.EndStatement();
   running_ = false;
   // The next simple query may be planned before it begins.
   if (cancel_ != CancelReason::kTerminate) cancel_ = CancelReason::kNone;
@@ -71,7 +72,7 @@ sql::SqlStatus Session::CancelStatus() const {
     case CancelReason::kTimeout:
       return {"57014", "canceling statement due to statement timeout"};
     case CancelReason::kTerminate:
-      return {"57P01", "terminating connection due to administrator command"};
+      return TerminationReason();
   }
   return {};
 }

@@ -97,6 +97,7 @@ sql::SqlStatus Session::DispatchUtility(Portal* portal, bool auto_commit, Outcom
     return RunShow(static_cast<const parser::ShowStmt&>(stmt), portal, outcome);
   if (stmt.kind == kDiscard)
     return RunDiscard(static_cast<const parser::DiscardStmt&>(stmt), outcome);
+  if (stmt.kind == kNotify) return RunNotify(static_cast<const parser::NotifyStmt&>(stmt), outcome);
   if (stmt.kind == kPrepare)
     return RunPrepare(static_cast<const parser::PrepareStmt&>(stmt), query, outcome);
   if (stmt.kind == kExecute) {

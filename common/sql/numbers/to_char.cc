@@ -128,7 +128,7 @@ class NumberWriter {
           Blank();
         return;
       case Mark::kCurrency:
-        out_ += ' ';
+        out_ += token.text;
         return;
       case Mark::kMinus:
       case Mark::kPlus:
@@ -253,8 +253,19 @@ SqlResult<std::string> FormatFloat(double value, int digits, NumberFormat f) {
   return Write(f, number, precise, text[0] == '-');
 }
 
-SqlResult<std::string> FormatValue(TypeOid type, const Datum& value, std::string_view format) {
+// Returns the symbol of lc_monetary, which is en_US or a C locale.
+std::string CurrencySymbol(SessionContext* session) {
+  if (session == nullptr) return " ";
+  const auto locale = session->GetSetting("lc_monetary", /*missing_ok=*/true);
+  return locale.ok() && locale->value_or("").starts_with("en_US") ? "$" : " ";
+}
+
+SqlResult<std::string> FormatValue(TypeOid type, const Datum& value, std::string_view format,
+                                   SessionContext* session) {
   SQL_ASSIGN_OR_RETURN(NumberFormat f, ParseFormat(format));
+  for (Token& token : f.tokens) {
+    if (token.mark == Mark::kCurrency) token.text = CurrencySymbol(session);
+  }
   if (type == oid::kFloat4 || type == oid::kFloat8) {
     return FormatFloat(value.double_value(), type == oid::kFloat4 ? 6 : 15, std::move(f));
   }
@@ -279,7 +290,8 @@ void RegisterNumberFormatting(RegistryBuilder* builder) {
         "to_char", {type, kText}, kText, SQL_BODY {
           SQL_ASSIGN_OR_RETURN(
               const std::string text,
-              number_format::FormatValue(call.function.args[0], a[0], a[1].string_value()));
+              number_format::FormatValue(call.function.args[0], a[0], a[1].string_value(),
+                                         call.context.session));
           *out = Datum::String(text);
           return {};
         });

@@ -41,23 +41,8 @@ class TestHost final : public Host {
   }
   void Notice(std::string, std::string, std::string) override {}
   void Warn(std::string, std::string) override {}
-  sql::SqlStatus RequireOwnTransaction(std::string_view) override { return {}; }
-  sql::SqlResult<std::vector<QueryColumn>> DescribeQuery(const parser::Statement&,
-                                                         std::string_view) override {
-    return NoSession();
-  }
-  sql::SqlStatus RunQuery(const parser::Statement&, std::string_view, catalog::Oid,
-                          const RowSink&) override {
-    return NoSession();
-  }
-  sql::SqlResult<std::string> ClaimTemporarySchema() override { return NoSession(); }
-  void RequestOnCommitActions() override {}
 
  private:
-  static sql::SqlStatus NoSession() {
-    return sql::FeatureNotSupported("this statement without a session");
-  }
-
   catalog::Catalog* const catalog_;
   txn::Txn* const txn_;
 };

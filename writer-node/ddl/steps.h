@@ -1,0 +1,30 @@
+// Runs online DDL as a series of short transactions beside the statement's own.
+// docs/design/online-ddl.md.
+#pragma once
+
+#include <functional>
+
+#include "writer-node/ddl/context.h"
+
+namespace borealis::ddl {
+
+using Step = std::function<SqlStatus(Context&)>;
+
+// Fails once the statement is cancelled, and lets other sessions run.
+SqlStatus CheckStepCancel(Context& c);
+
+// Keeps other DDL off the table until the statement's transaction ends. Reads and writes go on.
+SqlStatus HoldForSteps(Context& c, TableId table);
+
+// Runs a step in a new transaction, and commits it. Fails with 40001 if it loses.
+SqlStatus RunStep(Context& c, const Step& step);
+// Runs a step in a new transaction that is rolled back, so nothing that it reads is certified.
+SqlStatus RunReadingStep(Context& c, const Step& step);
+// Runs a step that changes the table's descriptor, as often as it takes. It runs at a moment when
+// no transaction is writing to the table, so that none fails on the change.
+SqlStatus RunChangingStep(Context& c, TableId table, const Step& step);
+// Waits for such a moment in the statement's own transaction, and holds writers off until that
+// ends.
+SqlStatus HoldOffWriters(Context& c, TableId table);
+
+}  // namespace borealis::ddl

@@ -1,0 +1,20 @@
+// Lets a transaction read at a version that another transaction has chosen.
+#include "writer-node/txn/txn.h"
+#include "writer-node/txn/write_buffer.h"
+
+namespace borealis::txn {
+
+Status Txn::UseSnapshot(Version version) {
+  if (had_snapshot_ || options_.isolation == Isolation::kReadCommitted) {
+    return InvalidArgument("only a transaction's first and lasting snapshot can be chosen");
+  }
+  snapshot_ = version;
+  has_snapshot_ = had_snapshot_ = snapshot_strong_ = true;
+  // It is no statement's own, so none is run again under a newer one.
+  snapshot_statement_ = UINT64_MAX;
+  manager_->active_[this] = {snapshot_, std::nullopt};
+  buffer_->ResolvePending(snapshot_);
+  return Status::Ok();
+}
+
+}  // namespace borealis::txn
