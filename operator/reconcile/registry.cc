@@ -5,7 +5,11 @@
 #include "operator/reconcile/cluster/feature.h"
 #include "operator/reconcile/cluster/reconciler.h"
 #include "operator/reconcile/controller.h"
+#include "operator/reconcile/database/controllers.h"
+#include "operator/reconcile/parameters/parameters.h"
+#include "operator/reconcile/scaling/scaling.h"
 #include "operator/reconcile/secrets/secrets.h"
+#include "operator/reconcile/security/security.h"
 
 namespace borealis::reconcile {
 namespace {
@@ -24,15 +28,15 @@ Controller ChaosTestController(const Context& context) {
 
 std::vector<Controller> Controllers(const Context& context) {
   return {
-      ClusterController(context),
-      ServingController(context),
-      ChaosTestController(context),
+      ClusterController(context),  ServingController(context),      InitdbController(context),
+      DatabaseController(context), DatabaseRoleController(context), ChaosTestController(context),
   };
 }
 
 const std::vector<Feature>& Features() {
   static const std::vector<Feature> features = {
-      {.name = "secrets", .prepare = EnsureSecret},
+      ReadersFeature(),    TlsFeature(),           SecretsFeature(),
+      ParametersFeature(), NetworkPolicyFeature(), AutoscalingFeature(),
   };
   return features;
 }

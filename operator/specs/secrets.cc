@@ -1,12 +1,13 @@
-// The Secrets that hold a role's password and connection details.
-#include "operator/specs/internal.h"
+#include "operator/specs/secrets.h"
+
+#include <string_view>
 
 namespace borealis::specs {
 namespace {
 
-// For passwords in URIs: all but RFC 3986's unreserved characters.
+// Escapes all but the unreserved characters of RFC 3986.
 std::string PercentEncode(const std::string& text) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
+  static constexpr std::string_view kHex = "0123456789ABCDEF";
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
@@ -21,42 +22,88 @@ std::string PercentEncode(const std::string& text) {
   return out;
 }
 
-std::string Host(const api::Cluster& cluster, const std::string& service) {
-  return service + "." + cluster.ns + ".svc";
+std::string PgpassField(const std::string& text) {
+  std::string out;
+  for (const char c : text) {
+    if (c == ':' || c == '\\' || c == '*') out += '\\';
+    out += c;
+  }
+  return out;
 }
 
-// The role logs in to the database of its own name.
-Json LoginSecret(const api::Cluster& cluster, const std::string& name, const std::string& role,
-                 const std::string& password) {
-  const std::string port = std::to_string(kSqlPort), escaped = PercentEncode(password);
-  std::string hosts;
-  for (int n = 0; n < cluster.writers; ++n) {
-    hosts += (n > 0 ? "," : "") + Host(cluster, WriterName(cluster, n)) + ":" + port;
-  }
-  Json metadata = Metadata(cluster, name, "", DataIsOwned(cluster));
-  return {{"apiVersion", "v1"},
-          {"kind", "Secret"},
-          {"metadata", std::move(metadata)},
-          {"type", "Opaque"},
-          {"stringData",
-           {{"user", role},
-            {"password", password},
-            {"host", Host(cluster, cluster.name)},
-            {"port", port},
-            {"dbname", role},
-            {"uri", "postgresql://" + role + ":" + escaped + "@" + hosts + "/" + role},
-            {"jdbc-uri", "jdbc:postgresql://" + hosts + "/" + role + "?user=" + role +
-                             "&password=" + escaped}}}};
+std::string WithSqlPort(const std::string& host) {
+  return host + ":" + std::to_string(kSqlPort);
+}
+
+// `option` may be empty.
+std::string LibpqUri(const Login& login, const ClientTls& tls, const std::string& hosts,
+                     std::string option = "") {
+  if (tls.required) option += option.empty() ? "sslmode=require" : "&sslmode=require";
+  return "postgresql://" + PercentEncode(login.user) +
+         (login.password ? ":" + PercentEncode(*login.password) : "") + "@" + hosts + "/" +
+         PercentEncode(login.database) + (option.empty() ? "" : "?" + option);
+}
+
+std::string JdbcUri(const Login& login, const ClientTls& tls, const std::string& hosts) {
+  return "jdbc:postgresql://" + hosts + "/" + PercentEncode(login.database) +
+         "?user=" + PercentEncode(login.user) +
+         (login.password ? "&password=" + PercentEncode(*login.password) : "") +
+         (tls.required ? "&sslmode=require" : "");
 }
 
 }  // namespace
 
-Json SuperuserSecret(const api::Cluster& cluster, const std::string& password) {
-  return LoginSecret(cluster, SecretName(cluster), "postgres", password);
+std::string ServiceHost(const api::Cluster& cluster, const std::string& service) {
+  return service + "." + cluster.ns + ".svc";
 }
 
-Json AppSecret(const api::Cluster& cluster, const std::string& password) {
-  return LoginSecret(cluster, AppSecretName(cluster), "app", password);
+std::string QualifiedHost(const api::Cluster& cluster, const std::string& service) {
+  return ServiceHost(cluster, service) + ".cluster.local";
+}
+
+std::string ReaderServiceName(const api::Cluster& cluster) {
+  return cluster.name + "-ro";
+}
+
+Login InitialLogin(const api::Cluster& cluster) {
+  const Json& initdb = cluster.At("/bootstrap/initdb");
+  if (initdb.is_null()) return {"app", "app"};
+  return {initdb["owner"].get<std::string>(), initdb["database"].get<std::string>()};
+}
+
+SecretData ConnectionData(const api::Cluster& cluster, const Login& login, const ClientTls& tls) {
+  const std::string host = ServiceHost(cluster, cluster.name);
+  const std::string reader = ServiceHost(cluster, ReaderServiceName(cluster));
+  const std::string qualified = WithSqlPort(QualifiedHost(cluster, cluster.name));
+  std::string writers;
+  for (int n = 0; n < cluster.writers; ++n) {
+    writers += "," + WithSqlPort(ServiceHost(cluster, WriterName(cluster, n)));
+  }
+  // libpq tries hosts in order, and before version 16 it rejects load_balance_hosts. So the
+  // cluster's Service comes first: it spreads the sessions, also over writers that are added later.
+  const std::string all = WithSqlPort(host) + writers;
+  SecretData data = {
+      {"user", login.user},
+      {"username", login.user},
+      {"dbname", login.database},
+      {"host", host},
+      {"port", std::to_string(kSqlPort)},
+      {"uri", LibpqUri(login, tls, all)},
+      {"balanced-uri", LibpqUri(login, tls, all, "load_balance_hosts=random")},
+      {"jdbc-uri", JdbcUri(login, tls, all) + "&loadBalanceHosts=true"},
+      {"fqdn-uri", LibpqUri(login, tls, qualified)},
+      {"fqdn-jdbc-uri", JdbcUri(login, tls, qualified)},
+      {"reader-host", reader},
+      {"reader-uri", LibpqUri(login, tls, WithSqlPort(reader))},
+      {"reader-jdbc-uri", JdbcUri(login, tls, WithSqlPort(reader))},
+  };
+  if (login.password) {
+    data["password"] = *login.password;
+    data["pgpass"] = "*:" + std::to_string(kSqlPort) + ":*:" + PgpassField(login.user) + ":" +
+                     PgpassField(*login.password) + "\n";
+  }
+  if (!tls.ca_pem.empty()) data["ca.crt"] = tls.ca_pem;
+  return data;
 }
 
 }  // namespace borealis::specs

@@ -153,10 +153,6 @@ std::vector<Member> PlanMembers(const api::Cluster& cluster, const std::vector<s
 Json IdentityConfigMap(const api::Cluster& cluster, const Identity& identity);
 Result<Identity> ParseIdentity(const Json& config_map);
 
-Json SuperuserSecret(const api::Cluster& cluster, const std::string& password);
-// Returns the Secret of the role `app`, which owns the database `app`; its keys are the same.
-Json AppSecret(const api::Cluster& cluster, const std::string& password);
-
 Json OwnerReferences(const std::string& kind, const std::string& name, const std::string& uid);
 // Returns the metadata of an object of the cluster, with spec.inheritedMetadata. If `owned`,
 // Kubernetes deletes the object with the cluster's resource.

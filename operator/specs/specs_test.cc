@@ -112,20 +112,5 @@ TEST(SpecsTest, ATemplateIsMergedByNameAndCannotMoveAMemberOutOfItsZone) {
   for (const Json& term : terms) EXPECT_EQ(term["matchExpressions"].back()["values"][0], "b");
 }
 
-TEST(SpecsTest, APasswordStandsEscapedInUris) {
-  api::Cluster cluster;
-  cluster.name = "shop";
-  cluster.ns = "ns";
-  cluster.writers = 1;
-  const Json secret = SuperuserSecret(cluster, "p@s/s#1&x +%~\xc3\xa9")["stringData"];
-  EXPECT_EQ(secret["password"], "p@s/s#1&x +%~\xc3\xa9");
-  EXPECT_EQ(
-      secret["uri"],
-      "postgresql://postgres:p%40s%2Fs%231%26x%20%2B%25~%C3%A9@shop-w-0.ns.svc:5432/postgres");
-  EXPECT_EQ(secret["jdbc-uri"],
-            "jdbc:postgresql://shop-w-0.ns.svc:5432/postgres?user=postgres&password="
-            "p%40s%2Fs%231%26x%20%2B%25~%C3%A9");
-}
-
 }  // namespace
 }  // namespace borealis::specs

@@ -83,6 +83,21 @@ spec:
                           - {type: integer}
                           - {type: string}
                           pattern: ^([0-9]+([.][0-9]+)?)(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?$
+                  autoscaling:
+                    type: object
+                    description: Lets the operator set the number of writers. A target that is omitted does not count.
+                    required: [min, max]
+                    x-kubernetes-validations:
+                    - {rule: self.min <= self.max, message: autoscaling.min is above autoscaling.max; lower the one or raise the other}
+                    - {rule: has(self.cpuPercent) || has(self.connectionsPercent) || has(self.commitLatencyP99Ms), message: 'autoscaling needs a target, such as cpuPercent 60'}
+                    properties:
+                      min: {type: integer, minimum: 1, maximum: 9}
+                      max: {type: integer, minimum: 1, maximum: 9}
+                      cpuPercent: {type: integer, minimum: 1, maximum: 1000, description: 'Average CPU use, of the pod''s CPU request or else of one core.'}
+                      connectionsPercent: {type: integer, minimum: 1, maximum: 100, description: 'Average sessions, of max_connections.'}
+                      commitLatencyP99Ms: {type: integer, minimum: 1, maximum: 60000, description: 'While most writers commit more slowly, one is added at a time.'}
+                      scaleUpSeconds: {type: integer, default: 15, minimum: 0, maximum: 3600, description: How long the load must be high before pods are added.}
+                      scaleDownSeconds: {type: integer, default: 300, minimum: 0, maximum: 86400, description: How long it must be low before pods are drained.}
                   podTemplate:
                     type: object
                     description: Overlay for the pods. Containers, volumes and environment variables are merged by name. A change restarts the pods, one at a time.
@@ -214,6 +229,84 @@ spec:
                 properties:
                   enabled: {type: boolean, default: false, description: Whether members and writers answer the fault hooks of a ChaosTest. Never in production.}
               hibernate: {type: boolean, description: 'While true the cluster has no pods. Its volumes, Services and Secrets stay.'}
+              bootstrap:
+                type: object
+                properties:
+                  initdb:
+                    type: object
+                    description: The database and login role that a new cluster starts with. The Secret <cluster>-app has their connection details.
+                    properties:
+                      database:
+                        type: string
+                        default: app
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                        - {rule: '!(self in [''postgres'', ''template0'', ''template1'']) && size(bytes(self)) <= 63', message: 'choose a name of at most 63 bytes other than postgres, template0 and template1'}
+                      owner:
+                        type: string
+                        default: app
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                        - {rule: '!(self in [''postgres'', ''public'', ''none'', ''borealis_operator'']) && !self.startsWith(''pg_'') && size(bytes(self)) <= 63', message: 'choose a name of at most 63 bytes other than postgres, public, none, borealis_operator and pg_*'}
+                      passwordSecretRef:
+                        type: object
+                        description: A Secret with the owner's password. Default, a generated one.
+                        required: [name]
+                        properties:
+                          name: {type: string, minLength: 1, maxLength: 253}
+                          key: {type: string, default: password, minLength: 1, maxLength: 253}
+                      postInitSQL:
+                        type: array
+                        maxItems: 256
+                        items: {type: string, minLength: 1, maxLength: 65536}
+                        description: Statements that run once, in one transaction, as the owner in that database. One statement an item.
+              parameters:
+                type: object
+                properties:
+                  groupRef:
+                    type: object
+                    description: The ParameterGroup of the cluster.
+                    required: [name]
+                    properties:
+                      name: {type: string, minLength: 1, maxLength: 253}
+                  apply:
+                    type: string
+                    default: Rolling
+                    enum: [Rolling, MaintenanceWindow]
+                    description: When pods are restarted for a parameter that needs it. Rolling, at once; MaintenanceWindow, in spec.maintenanceWindows.
+                  trial:
+                    type: object
+                    description: Tries each change on one writer first, and takes it back if errors or latency rise there.
+                    properties:
+                      seconds: {type: integer, default: 60, minimum: 5, maximum: 86400}
+                      maxErrorIncreasePercent: {type: integer, default: 2, minimum: 0, maximum: 100, description: By how many percentage points the share of failing statements may rise.}
+                      maxLatencyIncreasePercent: {type: integer, default: 100, minimum: 0, maximum: 100000, description: By how much the mean time of a statement may rise.}
+              options:
+                type: object
+                maxProperties: 256
+                additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
+                description: Switches and other parameters of this cluster alone, by the same names as in a ParameterGroup. They override the group's.
+              readers:
+                type: object
+                description: Read-only SQL pods behind the Service <cluster>-ro. They have the writers' resources and pod template.
+                properties:
+                  replicas: {type: integer, default: 0, minimum: 0, maximum: 9, description: 'With 0 the writers serve <cluster>-ro, read-only.'}
+                  autoscaling:
+                    type: object
+                    description: Lets the operator set the number of readers. A target that is omitted does not count.
+                    required: [min, max]
+                    x-kubernetes-validations:
+                    - {rule: self.min <= self.max, message: autoscaling.min is above autoscaling.max; lower the one or raise the other}
+                    - {rule: has(self.cpuPercent) || has(self.connectionsPercent), message: 'autoscaling needs a target, such as cpuPercent 60'}
+                    properties:
+                      min: {type: integer, minimum: 1, maximum: 9}
+                      max: {type: integer, minimum: 1, maximum: 9}
+                      cpuPercent: {type: integer, minimum: 1, maximum: 1000, description: 'Average CPU use, of the pod''s CPU request or else of one core.'}
+                      connectionsPercent: {type: integer, minimum: 1, maximum: 100, description: 'Average sessions, of max_connections.'}
+                      scaleUpSeconds: {type: integer, default: 15, minimum: 0, maximum: 3600, description: How long the load must be high before pods are added.}
+                      scaleDownSeconds: {type: integer, default: 300, minimum: 0, maximum: 86400, description: How long it must be low before pods are drained.}
               inheritedMetadata:
                 type: object
                 description: Labels and annotations for the cluster's pods, volumes, Services and budgets. A change restarts nothing.
@@ -293,12 +386,74 @@ spec:
               tls:
                 type: object
                 default: {}
+                x-kubernetes-validations:
+                - {rule: '!has(self.issuerRef) || !has(self.issuerRef.name) || !has(self.serverSecretName)', message: tls.issuerRef and tls.serverSecretName both name the certificate for SQL clients; remove one of them}
                 properties:
                   mode:
                     type: string
-                    default: Disabled
-                    enum: [Disabled]
-                    description: Only Disabled is there yet; the status says so.
+                    default: Preferred
+                    enum: [Disabled, Preferred, Required]
+                    description: Preferred uses mutual TLS inside the cluster and offers TLS to SQL clients. Required also refuses clients without it. A change rolls the pods.
+                  caSecretName: {type: string, minLength: 1, maxLength: 253, description: 'A Secret with the CA that signs the cluster''s certificates, as tls.crt and tls.key (and ca.crt for an intermediate CA). Default, a CA that the operator keeps in <cluster>-ca.'}
+                  serverSecretName: {type: string, minLength: 1, maxLength: 253, description: 'A Secret with the certificate for SQL clients, as tls.crt and tls.key (and ca.crt). Default, one signed by the cluster''s CA.'}
+                  issuerRef:
+                    type: object
+                    description: The cert-manager issuer of the certificate for SQL clients.
+                    properties:
+                      name: {type: string, minLength: 1, maxLength: 253}
+                      kind: {type: string, maxLength: 63, description: 'Default, Issuer.'}
+                      group: {type: string, maxLength: 253, description: 'Default, cert-manager.io.'}
+                  dnsNames:
+                    type: array
+                    maxItems: 32
+                    items: {type: string, maxLength: 253, pattern: '^([*][.])?[a-z0-9]([-.a-z0-9]*[a-z0-9])?$'}
+                    description: Host names for the certificate for SQL clients, beside those of the Services.
+                  rotateBeforeDays: {type: integer, minimum: 1, maximum: 80, description: 'Certificates last 90 days and are renewed so long before they expire. Default, 30.'}
+                  trustDelaySeconds: {type: integer, minimum: 0, maximum: 2592000, description: 'How long a new CA is published in the connection Secrets before it signs the certificates in use. Default, 180.'}
+              networkPolicy:
+                type: object
+                properties:
+                  enabled: {type: boolean, description: 'Denies all traffic to the cluster''s pods that they do not need. Default, true, except for clusters that were created by release 0.1.'}
+                  clients:
+                    type: array
+                    maxItems: 64
+                    description: Who may reach the SQL ports, as the peers of a NetworkPolicy. Default, everybody.
+                    items:
+                      type: object
+                      x-kubernetes-validations:
+                      - {rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector)), message: 'a peer has either ipBlock, or podSelector and/or namespaceSelector'}
+                      properties:
+                        podSelector: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                        namespaceSelector: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                        ipBlock:
+                          type: object
+                          required: [cidr]
+                          properties:
+                            cidr: {type: string, maxLength: 64}
+                            except:
+                              type: array
+                              maxItems: 64
+                              items: {type: string, maxLength: 64}
+                  monitors:
+                    type: array
+                    maxItems: 64
+                    description: Who may reach the metrics port, as the peers of a NetworkPolicy. Default, everybody.
+                    items:
+                      type: object
+                      x-kubernetes-validations:
+                      - {rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector)), message: 'a peer has either ipBlock, or podSelector and/or namespaceSelector'}
+                      properties:
+                        podSelector: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                        namespaceSelector: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                        ipBlock:
+                          type: object
+                          required: [cidr]
+                          properties:
+                            cidr: {type: string, maxLength: 64}
+                            except:
+                              type: array
+                              maxItems: 64
+                              items: {type: string, maxLength: 64}
               version: {type: string, maxLength: 40, pattern: '^[0-9]{1,4}[.][0-9]{1,4}([.][0-9]{1,4})?(-[a-z0-9.]+)?$', description: 'The release of Borealis, which selects the images. Default, the one recorded for the volumes; a new cluster gets the operator''s.'}
               upgrade:
                 type: object
@@ -321,6 +476,8 @@ spec:
                       description: The days on which the window opens. Default, every day.
                     start: {type: string, pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', description: 'Time of day in UTC, such as 02:00.'}
                     durationMinutes: {type: integer, default: 180, minimum: 5, maximum: 1440}
+            x-kubernetes-validations:
+            - {rule: '(has(self.bootstrap) && has(self.bootstrap.initdb) ? [self.bootstrap.initdb.database, self.bootstrap.initdb.owner] : [''app'', ''app'']) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.initdb) ? [oldSelf.bootstrap.initdb.database, oldSelf.bootstrap.initdb.owner] : [''app'', ''app''])', message: bootstrap.initdb.database and owner cannot be changed; create a Database for another one}
           status:
             type: object
             x-kubernetes-preserve-unknown-fields: true
@@ -391,6 +548,7 @@ spec:
                   instances:
                     type: array
                     items: {type: string}
+                  reader: {type: string}
               waitingFor:
                 type: array
                 items:
@@ -404,6 +562,28 @@ spec:
                     what: {type: string}
                     since: {type: string, format: date-time}
                     resolve: {type: string, description: What would resolve it.}
+              parameters:
+                type: object
+                properties:
+                  revision: {type: string, description: Identifies the set that is in force.}
+                  restartRequired:
+                    type: array
+                    items: {type: string}
+                    description: Parameters that some pods take only at their next start.
+                  trialWriter: {type: string, description: The writer that tries a change.}
+              readers:
+                type: object
+                properties:
+                  desired: {type: integer}
+                  ready: {type: integer}
+              tls:
+                type: object
+                properties:
+                  step:
+                    type: string
+                    enum: [Plain, Accept, Dial, Require]
+                    description: The step of switching TLS on that all pods have reached.
+                  expires: {type: string, description: When the first certificate in use expires.}
               version: {type: string, description: The release that pods are created with.}
               minVersion: {type: string, description: The oldest release that can read the volumes.}
               images:

@@ -24,8 +24,7 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- end }}
 
-{{- /* What the operator does in a namespace that it looks after, and no more: it deletes no volume claim and no Secret,
-and Secrets it can neither list nor watch. */ -}}
+{{- /* What the operator does in a namespace that it looks after, and no more: it deletes no volume claim and no Secret. */ -}}
 {{- define "borealis.rules" -}}
 - apiGroups: [borealisdb.io]
   resources: [multimasterclusters, chaostests, clusteroperations]
@@ -44,7 +43,23 @@ and Secrets it can neither list nor watch. */ -}}
   verbs: [get, list, watch, create, update, patch]
 - apiGroups: [""]
   resources: [secrets]
-  verbs: [get, create, patch]
+  verbs: [get, list, watch, create, patch]
+{{- /* The autoscaler sets replicas; Database and DatabaseRole get a finalizer. */}}
+- apiGroups: [borealisdb.io]
+  resources: [multimasterclusters, databases/status, databaseroles/status]
+  verbs: [patch]
+- apiGroups: [borealisdb.io]
+  resources: [databases, databaseroles]
+  verbs: [get, list, watch, patch]
+- apiGroups: [borealisdb.io]
+  resources: [parametergroups]
+  verbs: [get, list, watch]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [get, list, watch, create, update, patch, delete]
+- apiGroups: [cert-manager.io]
+  resources: [certificates]
+  verbs: [create, patch]
 - apiGroups: [""]
   resources: [events]
   verbs: [create, patch]

@@ -69,6 +69,17 @@ class FakeNodes final : public nodes::Nodes {
   Status TransferLeadership(const std::string&, uint64_t) override { return Status::Ok(); }
   Result<uint64_t> Scrub(const std::string&) override { return 1u; }
   Status Crash(nodes::Role, const std::string&) override { return Status::Ok(); }
+  // Plays the programs: all names but "wrong" are parameters.
+  Result<std::vector<std::string>> Configure(const std::string& address,
+                                             const nodes::ParameterSet& set,
+                                             bool dry_run) override {
+    if (set.values.contains("wrong")) return InvalidArgument("wrong is no parameter");
+    for (const auto& [name, target] : targets) {
+      if (target.address == address && !dry_run)
+        beats[name].settings.parameters_revision = set.revision;
+    }
+    return std::vector<std::string>();
+  }
   std::map<std::string, nodes::Target> targets;
   std::map<std::string, nodes::Beat> beats;
   nodes::Group group;
@@ -85,7 +96,9 @@ class ClusterTest : public ::testing::Test {
     Cluster({{"writers", {{"replicas", 3}}}, {"storage", {{"members", members}, {"size", "1Gi"}}}});
   }
 
-  void Cluster(const Json& spec) {
+  // TLS is off unless a test asks for it: issuing certificates takes time.
+  void Cluster(Json spec) {
+    spec.emplace("tls", Json{{"mode", "Disabled"}});
     ASSERT_TRUE(api_.Create(kube::MultiMasterClusters(),
                             {{"metadata", {{"name", "shop"}, {"namespace", "ns"}}}, {"spec", spec}})
                     .ok());

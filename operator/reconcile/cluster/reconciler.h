@@ -44,11 +44,7 @@ class ClusterReconciler {
     std::map<std::string, Backoff> crashes;  // by pod's name
     int64_t silent_member_replaced_at = 0;   // when a member's pod was last deleted for silence
     int64_t stands_since = 0;                // nobody can come back, and not accounted for yet
-    std::string secret_checked;              // what the Secret was last made for
-    int64_t secret_checked_at = 0;
-    std::string password;  // as last seen: a Secret that is deleted comes back with the same
-    std::string app_password;
-    int64_t writer_rank = 0;          // the highest that a writer's pod had
+    int64_t writer_rank = 0;                 // the highest that a writer's pod had
     std::set<std::string> suspected;  // uids of pods that a standby has taken out of the endpoints
     std::map<std::type_index, std::shared_ptr<void>> features;  // Run::State
   };

@@ -7,6 +7,9 @@
 #include <algorithm>
 
 #include "operator/reconcile/cluster/objects.h"
+#include "operator/reconcile/secrets/store.h"
+#include "operator/reconcile/security/security.h"
+#include "operator/specs/tls.h"
 
 namespace borealis::reconcile {
 namespace {
@@ -76,6 +79,7 @@ class ServingReconciler {
     std::unique_lock lock(mu_);
     if (object.is_null() || kube::BeingDeleted(object)) {
       context_.nodes.SetTargets(key, {});
+      context_.nodes.SetCredentials(key, nullptr);
       memory_.erase(key);
       return {};
     }
@@ -84,6 +88,7 @@ class ServingReconciler {
     run.cluster.ns = ns;
     run.cluster.name = name;
     run.pods = ObjectsOf(run, kube::Pods());
+    run.State<NodeCredentials>().Refresh(context_, ns, name);
     WatchNodes(run);
     if (kube::BoolAt(run.object, {"spec", "paused"})) return {};
     kube::Api* standby = context_.standby_api ? context_.standby_api() : nullptr;
@@ -111,6 +116,7 @@ Outcome WatchNodes(Run& run) {
     targets[name] = {PodView(pod).is_member() ? nodes::Role::kStorage : nodes::Role::kWriter,
                      address, kube::Uid(pod), cluster_id,
                      PodView(pod).is_member() ? kube::Label(pod, specs::kMemberLabel) : name};
+    targets[name].tls = specs::TlsStepOf(pod) != specs::TlsStep::kPlain;
   }
   run.context.nodes.SetTargets(run.key, std::move(targets));
   return Outcome::Complete();
@@ -131,7 +137,8 @@ Controller ServingController(const Context& context) {
           .kind = &kube::MultiMasterClusters(),
           .reconcile = std::bind_front(&ServingReconciler::Reconcile,
                                        std::make_shared<ServingReconciler>(context)),
-          .watches = {{&kube::Pods(), specs::kManagedSelector, specs::kClusterLabel}},
+          .watches = {{&kube::Pods(), specs::kManagedSelector, specs::kClusterLabel},
+                      WatchedSecrets(specs::kClusterLabel)},
           .queue = "serving",
           .follows_heartbeats = true,
           .on_standby = true};

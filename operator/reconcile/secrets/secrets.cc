@@ -1,119 +1,125 @@
 #include "operator/reconcile/secrets/secrets.h"
 
 #include <algorithm>
+#include <map>
 
-#include "operator/kube/client.h"
 #include "operator/reconcile/cluster/objects.h"
+#include "operator/reconcile/secrets/store.h"
 
 namespace borealis::reconcile {
 namespace {
 
-std::string NewPassword(env::Random& random) {
-  static constexpr char kLetters[] = "abcdefghijkmnpqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789";
-  std::string password;
-  for (int i = 0; i < 24; ++i) password += kLetters[random.Uniform(sizeof kLetters - 1)];
-  return password;
-}
+constexpr Reason kPasswordMissing{"PasswordMissing", Severity::kBlocked};
+constexpr Reason kInitializing{"Initializing", Severity::kProgress};
+constexpr Reason kInitFailed{"PostInitSqlFailed", Severity::kBlocked};
 
-constexpr int64_t kSecretAgeSeconds = 300;
-constexpr int64_t kSecretAgeTroubledSeconds = 5;
-
-// Describes a Secret with the connection details of one role.
-struct LoginSecret {
-  std::string name;
-  Json (*build)(const api::Cluster& cluster, const std::string& password);
-  std::string& password;     // as last seen
-  const char* owner;         // for messages
-  const char* new_password;  // what the user has to know when the password was lost
+// A Secret that is deleted comes back with the password that applications still use.
+struct KnownPasswords {
+  std::map<std::string, std::string> by_secret;
 };
 
-// Makes the Secret, or what differs in it.
-Status MakeSecret(Run& run, const LoginSecret& secret) {
-  kube::Api& api = run.context.api;
-  const auto found = api.Get(kube::Secrets(), run.cluster.ns, secret.name);
-  std::string& password = secret.password;
-  if (found.code() == Code::kNotFound) {
-    // A writer that has served had one, whoever was the operator then.
-    const bool again = !run.memory.secret_checked.empty() ||
-                       std::any_of(run.pods.begin(), run.pods.end(), [](const auto& entry) {
-                         return kube::Label(entry.second, specs::kRoleLabel) == "writer" &&
-                                !kube::Label(entry.second, specs::kServingLabel).empty();
-                       });
-    const bool is_new = password.empty();
-    if (is_new) password = NewPassword(run.context.random);
-    const Status made = api.Create(kube::Secrets(), secret.build(run.cluster, password)).status();
-    if (!made.ok()) return Made(run, "the Secret " + secret.name, made);
-    if (again) {
-      run.Event(
-          "Warning", "SecretRecreated",
-          "the Secret " + secret.name + " was gone" +
-              (is_new ? ", and has a new password, " + std::string(secret.new_password) : ""));
-    }
-    return Status::Ok();
-  }
-  if (!found.ok()) return found.status();
-  if (!IsOurs(run, *found)) {
-    run.WaitFor(kForeignObject,
-                "the name of the Secret " + kube::Name(*found) + ": another owns it",
+bool HasServed(const Run& run) {
+  return std::ranges::any_of(run.pods, [](const auto& entry) {
+    return kube::Label(entry.second, specs::kRoleLabel) == "writer" &&
+           !kube::Label(entry.second, specs::kServingLabel).empty();
+  });
+}
+
+// Returns the Secret as it was found, or null. `login` has a password only if the user gives it.
+Result<Json> EnsureLoginSecret(Run& run, const std::string& name, specs::Login login) {
+  ASSIGN_OR_RETURN(const Json present, ReadSecret(run.context, run.cluster.ns, name));
+  if (!present.is_null() && !IsOurs(run, present)) {
+    run.WaitFor(kForeignObject, "the name of the Secret " + name + ": another owns it",
                 "delete or rename that object; if it is this cluster's, give it the label " +
                     std::string(specs::kClusterLabel) + "=" + run.cluster.name);
+    return Json();
+  }
+  std::string& known = run.State<KnownPasswords>().by_secret[name];
+  const bool lost = present.is_null() && (!known.empty() || HasServed(run));
+  const bool fresh = present.is_null() && known.empty() && !login.password;
+  if (fresh) login.password = NewPassword(run.context.random);
+  if (!login.password) login.password = present.is_null() ? known : PasswordIn(present);
+  if (login.password->empty()) {
+    run.WaitFor(kPasswordMissing, "a password in the Secret " + name,
+                "put the password of the role " + login.user + " into it");
+    return present;
+  }
+  const Json metadata = specs::Metadata(run.cluster, name, "", specs::DataIsOwned(run.cluster));
+  const auto written = WriteSecret(run.context, present,
+                                   ConnectionSecret(run.context, run.cluster, metadata, login));
+  if (written.code() == Code::kConflict) return present;  // the watch brings the newer one
+  RETURN_IF_ERROR(Made(run, "the Secret " + name, written.status()));
+  if (!written.ok()) return present;
+  known = *login.password;
+  if (lost) {
+    run.Event("Warning", "SecretRecreated",
+              "the Secret " + name + " was gone" + (fresh ? ", and has a new password" : ""));
+  }
+  RETURN_IF_ERROR(Own(run, kube::Secrets(), *written));
+  return present;
+}
+
+Status EnsureOwnerSecret(Run& run) {
+  const std::string name = specs::AppSecretName(run.cluster);
+  specs::Login login = specs::InitialLogin(run.cluster);
+  const Json& reference = run.cluster.At("/bootstrap/initdb/passwordSecretRef");
+  if (!reference.is_null()) {
+    const auto given = ReadGivenPassword(run.context, run.cluster.ns, reference);
+    if (given.code() == Code::kNotFound) {
+      run.WaitFor(kPasswordMissing, "the owner's password: " + given.status().message(),
+                  "create it, or change spec.bootstrap.initdb.passwordSecretRef");
+    } else {
+      ASSIGN_OR_RETURN(login.password, given);
+    }
+  }
+  ASSIGN_OR_RETURN(const Json secret, EnsureLoginSecret(run, name, login));
+  const std::string progress = kube::Annotation(secret, kInitAnnotation);
+  if (run.cluster.At("/bootstrap/initdb/postInitSQL").empty() || progress == kInitDone) {
     return Status::Ok();
   }
-  const auto kept = kube::DecodeBase64(kube::TextAt(*found, {"data", "password"}));
-  if (!kept.ok() || kept->empty()) {
-    run.WaitFor({"PasswordMissing", Severity::kBlocked},
-                "a password in the Secret " + kube::Name(*found),
-                std::string("put ") + secret.owner + "'s password into it");
-    return Status::Ok();
+  if (progress.empty()) {
+    run.WaitFor(kInitializing, "spec.bootstrap.initdb.postInitSQL to run",
+                "it runs once a writer serves");
+  } else {
+    run.WaitFor(kInitFailed,
+                "spec.bootstrap.initdb.postInitSQL, which was rolled back: " + progress,
+                "correct the statement");
   }
-  password = *kept;
-  const Json wanted = secret.build(run.cluster, password);
-  bool same = true;
-  for (const auto& [key, value] : wanted["stringData"].items()) {
-    const auto has = kube::DecodeBase64(kube::TextAt(*found, {"data", key.c_str()}));
-    same &= has.ok() && value == *has;
+  return Status::Ok();
+}
+
+Status EnsureLoginSecrets(Run& run) {
+  ASSIGN_OR_RETURN(const Json superuser, EnsureLoginSecret(run, specs::SecretName(run.cluster),
+                                                           {"postgres", "postgres"}));
+  // Kubelet refreshes a pod's Secret volumes about once a minute, and whenever the pod changes.
+  run.extras.writer.annotations["borealisdb.io/superuser-secret-version"] =
+      kube::TextAt(superuser, {"metadata", "resourceVersion"});
+  return run.identity.app_database ? EnsureOwnerSecret(run) : Status::Ok();
+}
+
+// No pod's hash depends on these Secrets, so a failure here does not hold up healing.
+Outcome PrepareLoginSecrets(Run& run) {
+  const Status status = EnsureLoginSecrets(run);
+  if (!status.ok()) {
+    run.WaitFor(kInitializing, "the connection Secrets: " + status.message(), "it is tried again");
   }
-  if (!same) {
-    const Status changed = api.Patch(kube::Secrets(), run.cluster.ns, kube::Name(*found),
-                                     {{"stringData", wanted["stringData"]}}, {})
-                               .status();
-    RETURN_IF_ERROR(Made(run, "a change of the Secret " + kube::Name(*found), changed));
-  }
-  return Own(run, kube::Secrets(), *found);
+  return Outcome::Complete();
+}
+
+std::vector<Reference> LoginSecretReferences(const Json& cluster) {
+  const std::string name =
+      kube::TextAt(cluster, {"spec", "bootstrap", "initdb", "passwordSecretRef", "name"});
+  if (name.empty()) return {};
+  return {{&kube::Secrets(), name}};
 }
 
 }  // namespace
 
-// Secrets are neither listed nor watched (the operator has no right to): this one is read when what
-// it depends on changes, now and then, and often while a writer does not come up, as it does not
-// without its Secret.
-Outcome EnsureSecret(Run& run) {
-  const std::string made_for = run.cluster.uid + "/" + std::to_string(run.cluster.writers) + "/" +
-                               std::to_string(static_cast<int>(run.cluster.deletion_policy));
-  bool troubled = false;
-  for (int n = 0; n < run.cluster.writers; ++n) {
-    const auto pod = run.pods.find(specs::WriterName(run.cluster, n));
-    troubled |= !run.hold_writers && (pod == run.pods.end() || !PodReady(pod->second));
-  }
-  const int64_t age = run.context.now() - run.memory.secret_checked_at;
-  if (run.memory.secret_checked == made_for && age >= 0 &&
-      age < (troubled ? kSecretAgeTroubledSeconds : kSecretAgeSeconds)) {
-    return Outcome::Complete();
-  }
-  const size_t waiting = run.waiting.size();
-  Status status =
-      MakeSecret(run, {specs::SecretName(run.cluster), specs::SuperuserSecret, run.memory.password,
-                       "the superuser", "which writers take within two minutes"});
-  if (status.ok() && run.identity.app_database) {
-    status = MakeSecret(
-        run, {specs::AppSecretName(run.cluster), specs::AppSecret, run.memory.app_password,
-              "the role app", "which takes effect with ALTER ROLE app PASSWORD"});
-  }
-  if (!status.ok()) return Outcome::Retry(status);
-  if (run.waiting.size() > waiting) return Outcome::Complete();  // looked at again in the next run
-  run.memory.secret_checked = made_for;
-  run.memory.secret_checked_at = run.context.now();
-  return Outcome::Complete();
+Feature SecretsFeature() {
+  return {.name = "secrets",
+          .prepare = PrepareLoginSecrets,
+          .references = LoginSecretReferences,
+          .watches = {WatchedSecrets(specs::kClusterLabel)}};
 }
 
 }  // namespace borealis::reconcile
