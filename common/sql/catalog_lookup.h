@@ -68,6 +68,17 @@ class CatalogLookup {
  public:
   virtual ~CatalogLookup() = default;
 
+  // Returns the user-defined routines that a name can mean. `args` may be null.
+  virtual std::vector<uint32_t> FindRoutines(const std::vector<std::string>& name,
+                                             const std::vector<uint32_t>* args) {
+    return {};
+  }
+  // Returns a user-defined routine as a regproc or, `with_types`, as a regprocedure.
+  virtual std::optional<std::string> RoutineText(uint32_t oid, bool with_types) {
+    return std::nullopt;
+  }
+  virtual bool IsSubjectToPolicies(uint32_t role, uint32_t table) { return false; }
+
   virtual std::optional<ObjectName> NameOf(ObjectClass kind, uint32_t oid) = 0;
   // Resolves a name that is already split and folded, such as {"t"} or {"s", "t"}.
   virtual std::optional<uint32_t> Find(ObjectClass kind, const std::vector<std::string>& name) = 0;

@@ -18,6 +18,8 @@ class RoutineRunner {
   virtual SqlResult<TableFunctionRowsPtr> CallForRows(TableCall& call) = 0;
   // Returns the old or new rows of the statement whose trigger is running.
   virtual SqlResult<TableFunctionRowsPtr> TransitionRows(bool new_rows) = 0;
+  // Returns how many triggers are running, one within the other.
+  virtual int TriggerDepth() const = 0;
 };
 
 }  // namespace borealis::sql

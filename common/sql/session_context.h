@@ -152,6 +152,10 @@ class SessionContext {
   virtual CatalogLookup* Catalog() { return nullptr; }
   // Returns what runs user-defined functions; null where they cannot run.
   virtual RoutineRunner* Routines() { return nullptr; }
+  // Makes pg_dump include the rows of a table of the extension whose script is running.
+  virtual SqlStatus DumpExtensionTable(uint32_t table, std::string_view condition) {
+    return FeatureNotSupported("an extension here");
+  }
 };
 
 }  // namespace borealis::sql

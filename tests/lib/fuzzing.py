@@ -13,6 +13,7 @@ FINDINGS = ROOT / "tests" / "fuzz" / "findings"
 # Target -> what holds its formats: a soak's record counts until one of these changes.
 TARGETS = {
     "frame_fuzz": ["common/rpc/frame.h", "common/rpc/frame.cc", "common/rpc/stream_channel.cc"],
+    "plpgsql_fuzz": ["writer-node/plpgsql"],
     "wire_messages_fuzz": ["common/wire"],
     "pki_identity_fuzz": ["common/pki/identity.cc", "common/base/ids.cc"],
     "obs_http_fuzz": ["common/obs/http.cc"],

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/query_exprs.h"
 
 namespace borealis::binder {
@@ -72,7 +73,7 @@ void BindAggregateArgs(Binder& binder, const parser::FunctionCall& call, const s
     for (const parser::SortItem& item : call.order_by) {
       spec->args.push_back(binder.BindExpr(*item.expr, scope, Clause::kAggregateArgs));
     }
-    ResolveAggregateCall(call, name, spec);
+    ResolveAggregateCall(binder, call, name, spec);
     for (size_t i = 0; i < spec->args.size(); ++i) {
       spec->within_group.push_back(
           SortSpecOf(call.order_by[i], static_cast<int>(i), spec->args[i]->type));
@@ -81,7 +82,7 @@ void BindAggregateArgs(Binder& binder, const parser::FunctionCall& call, const s
   }
   spec->args = std::move(args);
   spec->distinct = call.distinct;
-  ResolveAggregateCall(call, name, spec);
+  ResolveAggregateCall(binder, call, name, spec);
   BindAggregateOrder(binder, call, scope, spec);
   if (!spec->distinct) return;
   for (const ExprPtr& arg : spec->args) RequireEquality(arg->type, arg->location);
@@ -110,7 +111,7 @@ bool SameAggregate(const AggregateSpec& a, const AggregateSpec& b) {
   };
   const bool same_filter =
       a.filter == nullptr || b.filter == nullptr ? a.filter == b.filter : same(a.filter, b.filter);
-  return a.aggregate == b.aggregate && a.distinct == b.distinct && same_filter &&
+  return a.aggregate->oid == b.aggregate->oid && a.distinct == b.distinct && same_filter &&
          a.within_group == b.within_group && std::ranges::equal(a.args, b.args, same) &&
          std::ranges::equal(a.direct_args, b.direct_args, same) &&
          std::ranges::equal(a.order_by, b.order_by, same_order);
@@ -143,11 +144,12 @@ void FailInClause(const char* sqlstate, const char* what, Clause clause, int loc
        location);
 }
 
-void ResolveAggregateCall(const parser::FunctionCall& call, const std::string& name,
+void ResolveAggregateCall(Binder& binder, const parser::FunctionCall& call, const std::string& name,
                           AggregateSpec* spec) {
   if (!call.arg_names.empty()) {
     Fail("0A000", "aggregates cannot use named arguments", call.location);
   }
+  if (ResolveUserAggregate(binder, call, spec)) return;
   const std::vector<sql::Type> direct = sql::TypesOf(spec->direct_args);
   const std::vector<sql::Type> given = sql::TypesOf(spec->args);
   const sql::ResolvedAggregate resolved =

@@ -3,19 +3,19 @@
 
 #include "common/sql/missing.h"
 #include "writer-node/binder/bind_expr_internal.h"
+#include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/query_exprs.h"
 #include "writer-node/catalog/sql_types.h"
 
 namespace borealis::binder {
-namespace {
 
-void RejectAggregateSyntax(const parser::FunctionCall& call, const std::string& name) {
+void RejectAggregateSyntax(const parser::FunctionCall& call, const std::string& name, bool exists) {
   const char* written = call.star                ? "(*)"
                         : call.distinct          ? "DISTINCT"
                         : !call.order_by.empty() ? "ORDER BY"
                         : call.filter != nullptr ? "FILTER"
                                                  : nullptr;
-  if (written == nullptr || !sql::FunctionExists(name)) return;
+  if (written == nullptr || !exists) return;
   Fail("42809",
        (call.star ? name : "") + written + " specified, but " + name +
            " is not an aggregate function",
@@ -34,6 +34,8 @@ void CheckArgumentNames(const parser::FunctionCall& call) {
     }
   }
 }
+
+namespace {
 
 // Returns the type to convert to if name(arg) is a cast, like date('2024-01-31') and text(1).
 std::optional<sql::Type> CastTargetOf(Binder& binder, const std::string& name,
@@ -65,7 +67,7 @@ std::string Binder::FunctionName(const parser::FunctionCall& call) {
   const std::string& schema = call.name[call.name.size() - 2];
   if (schema == "pg_catalog" || (schema == "information_schema" && name.starts_with("_pg_")))
     return name;
-  if (catalog_.FindSchema(schema) == nullptr) {
+  if (schema != "pg_temp" && catalog_.FindSchema(schema) == nullptr) {
     Fail("3F000", "schema \"" + schema + "\" does not exist", call.location);
   }
   // The functions of extensions are built in, and are found in whichever schema a dump names.
@@ -111,11 +113,12 @@ ExprPtr Binder::BindFunction(const parser::FunctionCall& call, Scope* scope, Cla
     out->value = sql::Datum::String(call.name[0]);
     return out;
   }
+  if (ExprPtr out = BindUserCall(*this, call, scope, clause)) return out;
   const std::string name = FunctionName(call);
   if (call.over != nullptr || call.within_group || call.grouping || sql::IsAggregate(name)) {
     return BindAggregate(call, name, scope, clause);
   }
-  RejectAggregateSyntax(call, name);
+  RejectAggregateSyntax(call, name, sql::FunctionExists(name));
   if (call.name.size() == 1 && name.starts_with("_pg_") &&
       std::find(path_.begin(), path_.end(), "information_schema") == path_.end()) {
     const std::vector<sql::Type> types = sql::TypesOf(BindExprs(call.args, scope, clause));

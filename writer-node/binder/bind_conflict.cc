@@ -132,6 +132,7 @@ IndexId NamedArbiter(Binder& binder, const BoundModify& insert, const std::strin
 
 void BindConflictClause(Binder& binder, const parser::OnConflict& conflict, Scope* outer,
                         BoundModify* out) {
+  if (out->table->is_view()) Unsupported("ON CONFLICT on a view with INSTEAD OF triggers", -1);
   const bool update = conflict.action == parser::ConflictAction::kUpdate;
   out->on_conflict = update ? ConflictAction::kUpdate : ConflictAction::kNothing;
   if (update && conflict.constraint.empty() && conflict.keys.empty()) {

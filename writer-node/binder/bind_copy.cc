@@ -5,12 +5,15 @@
 #include "writer-node/binder/bind_copy_options.h"
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_rules.h"
+#include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/guard.h"
+#include "writer-node/binder/policies.h"
 
 namespace borealis::binder {
 namespace {
 
 void CheckCopyRelation(const catalog::TableDescriptor& table, bool from) {
+  if (from && HasInsteadTrigger(table, ModifyKind::kInsert)) return;
   if (table.kind != catalog::RelationKind::kView &&
       table.kind != catalog::RelationKind::kMaterializedView) {
     return;
@@ -78,6 +81,9 @@ void BindCopyFilter(Binder& binder, const parser::Expr& where, BoundModify* inse
 
 void BindCopyInsert(Binder& binder, const parser::CopyStmt& copy, BoundCopyStmt* out) {
   auto insert = BindTarget(binder, ModifyKind::kInsert, *copy.table, "");
+  if (IsRestricted(binder, *insert->table, 0))
+    Fail("0A000", "COPY FROM not supported with row-level security", -1,
+         "Use INSERT statements instead.");
   const catalog::TableDescriptor& table = *insert->table;
   RowAssigner assigner(binder, *insert, parser::Overriding::kSystem);
   for (const std::string& name : out->options.columns) {

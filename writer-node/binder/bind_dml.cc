@@ -5,7 +5,10 @@
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_rules.h"
+#include "writer-node/binder/bind_triggers.h"
+#include "writer-node/binder/policies.h"
 #include "writer-node/binder/view_target.h"
+#include "writer-node/binder/views.h"
 
 namespace borealis::binder {
 namespace {
@@ -31,7 +34,11 @@ void CheckTargetKind(const catalog::TableDescriptor& table, ModifyKind kind, int
 void BindTargetRows(Binder& binder, const parser::ModifyStmt& statement,
                     const std::vector<parser::FromPtr>& from, const parser::Expr* where,
                     Scope* scope, BoundModify* out) {
-  if (out->view == nullptr) {
+  if (out->table->is_view()) {
+    out->from.push_back(ViewAsFrom(binder, out->table, out->alias));
+    out->old_columns = out->from[0]->columns;
+    binder.AddRowRelation(out->table, out->alias, out->old_columns, scope, true);
+  } else if (out->view == nullptr) {
     out->from.push_back(binder.TableFrom(out->table, statement.alias, scope, nullptr));
     out->old_columns = out->from[0]->columns;
   } else {
@@ -115,7 +122,9 @@ std::unique_ptr<BoundModify> BindModify(Binder& binder, const parser::Statement&
   } else {
     out = BindMergeStmt(binder, static_cast<const parser::MergeStmt&>(statement), scope);
   }
+  const catalog::Oid role = out->view != nullptr ? out->view->table_role() : binder.check_as_;
   if (out->view != nullptr) std::exchange(out->view, nullptr)->Finish(out.get());
+  ApplyPolicies(binder, out.get(), role);
   return out;
 }
 
@@ -128,7 +137,7 @@ std::unique_ptr<BoundModify> BindTarget(Binder& binder, ModifyKind kind,
   out->alias = alias.empty() ? name.name : alias;
   CheckTargetKind(*out->table, kind, name.location);
   binder.NoteTable(out->table);
-  if (out->table->is_view())
+  if (out->table->is_view() && !HasInsteadTrigger(*out->table, kind))
     out->view = std::make_shared<ViewTarget>(binder, out->table, out.get());
   binder.statement()->changed = out->table->id;
   binder.statement()->inbound = binder.catalog_.ForeignKeysTo(out->table->id);
@@ -219,6 +228,7 @@ void ForEachExpr(BoundModify* modify, const std::function<void(ExprPtr*)>& fn) {
     visit_all(when.set);
   }
   for (auto& [view, condition] : modify->view_checks) visit(condition);
+  for (PolicyCheck& check : modify->policy_checks) visit(check.condition);
   visit_all(modify->conflict_set);
   visit(modify->conflict_where);
   for (OutputColumn& output : modify->returning) visit(output.expr);

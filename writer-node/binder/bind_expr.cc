@@ -6,6 +6,7 @@
 #include "common/sql/io.h"
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_expr_internal.h"
+#include "writer-node/binder/bind_variables.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
@@ -164,6 +165,7 @@ ExprPtr Binder::BindConstantNode(const parser::Constant& c) {
 }
 
 ExprPtr Binder::BindParam(const parser::ParamRef& param) {
+  if (ExprPtr variable = BindNumberedVariable(*this, param)) return variable;
   const size_t slot = static_cast<size_t>(param.number - 1);
   if (param_types_.size() <= slot) param_types_.resize(slot + 1, oid::kUnknown);
   ExprPtr out = sql::MakeParam(static_cast<uint32_t>(slot), TypeOfOid(*this, param_types_[slot]));
@@ -286,14 +288,17 @@ ExprPtr Binder::BindCatalogExpr(const std::string& text, Scope* scope, Clause cl
   // Stored text qualifies every name that this path does not find.
   std::vector<std::string> path = std::exchange(path_, EffectivePath({"public"}));
   const bool was_stored = std::exchange(in_stored_text_, true);
+  ++stored_expressions_;
   try {
     ExprPtr out = BindExpr(**parsed, scope, clause);
     in_stored_text_ = was_stored;
+    --stored_expressions_;
     path_ = std::move(path);
     return out;
   } catch (BindFailure& failure) {
     path_ = std::move(path);
     in_stored_text_ = was_stored;
+    --stored_expressions_;
     failure.location = -1;  // it would be a place in another text
     throw;
   }

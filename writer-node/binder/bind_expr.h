@@ -17,6 +17,14 @@ void PrepareType(Binder& binder, const sql::Type& type);
 // Looks a collation up along the search path: 42704. "default" gives null.
 sql::CollationPtr ResolveCollation(Binder& binder, const parser::QualifiedName& name, int location);
 
+// Returns the schemas in which to look for the last part of `name`.
+std::vector<std::string> SchemasToSearch(Binder& binder, const parser::QualifiedName& name,
+                                         int location);
+
+// Refuses DISTINCT, FILTER and their like in the call of a plain function that `exists`.
+void RejectAggregateSyntax(const parser::FunctionCall& call, const std::string& name, bool exists);
+void CheckArgumentNames(const parser::FunctionCall& call);
+
 // Binds the arguments of a call of a function that is no aggregate, resolves it, and returns the
 // arguments in *args as ResolveCall() does.
 sql::ResolvedFunction BindCallArguments(Binder& binder, const parser::FunctionCall& call,

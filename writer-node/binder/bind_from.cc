@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/bind_variables.h"
+#include "writer-node/binder/policies.h"
 #include "writer-node/binder/views.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/catalog/virtual_tables.h"
@@ -130,6 +132,7 @@ void RecordName(Binder& binder, const parser::FromTable& item, const From& from)
 
 FromPtr BindFromTable(Binder& binder, const parser::FromTable& item, Scope* scope, Query* query) {
   if (FromPtr cte = BindCteReference(binder, item, scope, query)) return cte;
+  if (FromPtr rows = BindTransitionTable(binder, item, scope, query)) return rows;
   const catalog::PinnedRelation* pinned = FindPin(binder, item.table.location);
   const std::string& alias = item.alias.name.empty() ? item.table.name : item.alias.name;
   const catalog::SequencePtr sequence = pinned != nullptr
@@ -154,6 +157,7 @@ FromPtr BindFromTable(Binder& binder, const parser::FromTable& item, Scope* scop
                ? ViewFrom(binder, table, alias, query)
                : binder.TableFrom(table, alias, nullptr, query);
     binder.reads_.back().in_from = true;
+    if (from->kind == FromKind::kTable) RestrictRows(binder, from.get(), 'r', /*reads=*/false);
   }
   RecordName(binder, item, *from);
   ScopeRelation relation = RelationOf(*from, item.alias);
@@ -184,6 +188,10 @@ FromPtr BindFromSubquery(Binder& binder, const parser::FromSubquery& item, Scope
 }
 
 }  // namespace
+
+FromPtr ViewAsFrom(Binder& binder, const catalog::TablePtr& view, const std::string& alias) {
+  return ViewFrom(binder, view, alias, nullptr);
+}
 
 void ShowRelation(Binder& binder, ScopeRelation relation, const parser::Alias& alias, Scope* scope,
                   const Query* owner, int location) {

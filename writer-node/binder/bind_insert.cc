@@ -5,6 +5,7 @@
 
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/bind_rules.h"
 
 namespace borealis::binder {
@@ -99,9 +100,11 @@ void BindValuesList(Binder& binder, const parser::InsertStmt& insert, Scope* sco
   assigner.RequirePrivilege();
 }
 
-bool CallsSetFunction(const parser::ExprPtr& value) {
-  return value->kind == parser::ExprKind::kFunction &&
-         sql::IsTableFunction(static_cast<const parser::FunctionCall&>(*value).name.back());
+bool CallsSetFunction(Binder& binder, const parser::ExprPtr& value) {
+  if (value->kind != parser::ExprKind::kFunction) return false;
+  const auto& call = static_cast<const parser::FunctionCall&>(*value);
+  return sql::IsTableFunction(call.name.back()) ||
+         std::ranges::any_of(UserOverloads(binder, call), &sql::Function::returns_set);
 }
 
 // A single row of VALUES may call set-returning functions, and then is a select list.
@@ -200,7 +203,9 @@ std::unique_ptr<BoundModify> BindInsertStmt(Binder& binder, const parser::Insert
     BindSourceQuery(binder, insert, outer, out.get());
   } else if (insert.source->values.size() > 1) {
     BindValuesList(binder, insert, &values, out.get());
-  } else if (std::ranges::any_of(insert.source->values[0], CallsSetFunction)) {
+  } else if (std::ranges::any_of(insert.source->values[0], [&](const auto& value) {
+               return CallsSetFunction(binder, value);
+             })) {
     BindExpandingRow(binder, insert, &values, out.get());
   } else {
     out->set = BindInsertedRow(binder, *out, insert.columns, insert.source->values[0],

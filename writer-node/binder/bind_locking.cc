@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/policies.h"
 
 namespace borealis::binder {
 namespace {
@@ -76,6 +77,7 @@ class RowLocker {
       Lock(from->query.get(), nullptr);
     } else if (!from->table->is_virtual) {
       LockTable(query, *from);
+      RestrictRows(binder_, from, 'w', /*reads=*/true);
     }
     return true;
   }

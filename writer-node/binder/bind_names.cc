@@ -3,6 +3,7 @@
 
 #include "common/sql/io.h"
 #include "writer-node/binder/bind_expr_internal.h"
+#include "writer-node/binder/bind_variables.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
@@ -89,6 +90,7 @@ ExprPtr Binder::ReadColumn(const ScopeColumn& column, int location) {
 }
 
 ExprPtr Binder::BindColumnRef(const parser::ColumnRef& ref, Scope* scope) {
+  if (ExprPtr variable = BindVariable(*this, ref, scope)) return variable;
   if (ref.star) {
     if (ref.name.empty()) Fail("42601", "improper use of \"*\"", ref.location);
     const std::string schema = ref.name.size() > 1 ? ref.name[ref.name.size() - 2] : "";
@@ -133,6 +135,7 @@ ExprPtr Binder::BindColumnRef(const parser::ColumnRef& ref, Scope* scope) {
 
 void Binder::ExpandStar(const parser::ColumnRef& ref, Scope* scope,
                         std::vector<OutputColumn>* out) {
+  if (ExpandVariable(*this, ref, scope, out)) return;
   const std::vector<ScopeColumn>* columns = &scope->unqualified;
   if (!ref.name.empty()) {
     const std::string schema = ref.name.size() > 1 ? ref.name[ref.name.size() - 2] : "";

@@ -49,7 +49,7 @@ void Regroup(Binder& binder, const Scope& scope, Query* query);
 
 // ---- bind_aggregate.cc
 // Resolves the aggregate and coerces spec->direct_args and spec->args.
-void ResolveAggregateCall(const parser::FunctionCall& call, const std::string& name,
+void ResolveAggregateCall(Binder& binder, const parser::FunctionCall& call, const std::string& name,
                           AggregateSpec* spec);
 // Refuses `what` ("aggregate functions") in a clause.
 [[noreturn]] void FailInClause(const char* sqlstate, const char* what, Clause clause, int location);

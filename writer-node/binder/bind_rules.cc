@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/guard.h"
 
 namespace borealis::binder {
@@ -80,6 +81,7 @@ TableRules BindOwnRules(Binder& binder, const catalog::TablePtr& table) {
   binder.NoteTable(table);
   TableRules rules;
   rules.table = table;
+  rules.triggers = BindTriggers(binder, table);
   StoredExprBinder stored(binder, table);
   for (size_t i = 0; i < table->columns.size(); ++i) {
     const catalog::ColumnDescriptor& column = table->columns[i];

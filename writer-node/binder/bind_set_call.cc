@@ -5,6 +5,7 @@
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/query_exprs.h"
 
 namespace borealis::binder {
@@ -92,15 +93,18 @@ FromCall MakeFromCall(const sql::ResolvedFunction& resolved, std::vector<ExprPtr
   return out;
 }
 
-FromCall BindExpressionInFrom(Binder& binder, const parser::Expr& expr, Scope* scope) {
+FromCall ExpressionInFrom(ExprPtr value, const parser::Expr& expr) {
   FromCall out;
-  out.call.args.push_back(
-      binder.ResolveUnknown(binder.BindExpr(expr, scope, Clause::kFunctionArgs)));
+  // The one OUT parameter of a function names its column.
+  const bool has_name = value->routine != nullptr && value->routine->columns.size() == 1;
+  const std::string name =
+      has_name ? std::string(value->routine->columns[0].name) : ColumnNameOf(expr);
+  out.call.args.push_back(std::move(value));
   out.type = out.call.args[0]->type;
   out.call.spread = sql::IsRecordType(out.type);
-  out.named_by_alias = !out.call.spread;
+  out.named_by_alias = !out.call.spread && !has_name;
   if (!out.call.spread) {
-    out.call.columns.push_back({ColumnNameOf(expr), out.type});
+    out.call.columns.push_back({name, out.type});
   } else if (const auto* fields = sql::FieldsOf(out.type)) {
     for (const sql::RecordField& field : *fields) {
       out.call.columns.push_back({field.name, field.type});
@@ -159,13 +163,27 @@ std::vector<FromCall> BindFunctionItem(Binder& binder, const parser::FunctionIte
       const auto resolved = Check(sql::ResolveCall(name, &args), call->location);
       out.push_back(MakeFromCall(resolved, std::move(args)));
     }
+  } else if (const auto overloads =
+                 plain_call ? UserOverloads(binder, *call) : std::vector<const sql::Function*>();
+             std::ranges::any_of(overloads, &sql::Function::returns_set)) {
+    std::vector<ExprPtr> args = binder.BindExprs(call->args, scope, Clause::kFunctionArgs);
+    const auto resolved = ResolveUserCall(binder, *call, overloads, &args);
+    out.push_back(
+        resolved.function->returns_set
+            ? MakeFromCall(resolved, std::move(args))
+            : ExpressionInFrom(MakeRoutineCall(binder, resolved, std::move(args), call->location),
+                               *call));
   } else if (plain_call && sql::IsTableFunction(name)) {
     std::vector<ExprPtr> args;
     const auto resolved =
         BindCallArguments(binder, *call, name, scope, Clause::kFunctionArgs, &args);
     out.push_back(MakeFromCall(resolved, std::move(args)));
   } else {
-    out.push_back(BindExpressionInFrom(binder, *item.function, scope));
+    // An inlined call would lose the name of its OUT parameter.
+    const bool inlines = std::exchange(binder.options_.inline_functions, false);
+    ExprPtr value = binder.BindExpr(*item.function, scope, Clause::kFunctionArgs);
+    binder.options_.inline_functions = inlines;
+    out.push_back(ExpressionInFrom(binder.ResolveUnknown(std::move(value)), *item.function));
   }
   for (FromCall& bound : out) ApplyColumnDefinitions(binder, item, &bound);
   return out;
@@ -176,24 +194,33 @@ std::vector<FromCall> BindFunctionItem(Binder& binder, const parser::FunctionIte
 ExprPtr BindSetReturningCall(Binder& binder, const parser::FunctionCall& call,
                              const std::string& name, Scope* scope, Clause clause) {
   CheckSetCallPlace(*scope, clause, call.location);
+  std::vector<ExprPtr> args;
+  const auto resolved = BindCallArguments(binder, call, name, scope, clause, &args);
+  return AddSetCall(binder, resolved, std::move(args), scope, clause, call.location);
+}
+
+ExprPtr AddSetCall(Binder& binder, const sql::ResolvedFunction& resolved, std::vector<ExprPtr> args,
+                   Scope* scope, Clause clause, int location) {
+  CheckSetCallPlace(*scope, clause, location);
   Query* query = scope->query;
   SetColumn column;
-  const auto resolved = BindCallArguments(binder, call, name, scope, clause, &column.call.args);
+  column.call.args = std::move(args);
   column.call.function = resolved.function;
   column.call.columns = sql::TableFunctionColumns(resolved);
   column.type = resolved.result_type;
   if (column.call.columns.empty()) {
     // Only a polymorphic function gets the fields of its records from its arguments.
-    if (resolved.function->result == sql::oid::kRecord) {
+    // A user-defined one returns whole records, which describe themselves.
+    if (resolved.function->result == sql::oid::kRecord && resolved.function->schema.empty()) {
       Fail("0A000", "function returning record called in context that cannot accept type record",
-           call.location);
+           location);
     }
-    column.call.columns.push_back({name, column.type});
+    column.call.columns.push_back({std::string(resolved.function->name), column.type});
   } else if (sql::IsRecordType(column.type)) {
     if (sql::FieldsOf(column.type) == nullptr) column.type = RecordOf(column.call.columns);
     column.call.packed = sql::BaseType(column.type).definition;
   }
-  ExprPtr out = ComputedColumn(binder, query, ColumnRole::kSetCall, column.type, call.location);
+  ExprPtr out = ComputedColumn(binder, query, ColumnRole::kSetCall, column.type, location);
   const auto same = [](const ExprPtr& a, const ExprPtr& b) {
     return sql::Equal(*a, *b) && !sql::IsVolatile(*a);
   };

@@ -5,6 +5,7 @@
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/binder/bind_routine.h"
 #include "writer-node/catalog/sql_types.h"
 
 namespace borealis::binder {
@@ -26,7 +27,8 @@ sql::SqlStatus RequireSchemaUsage(Binder& binder, const std::string& name) {
       .RequireOnSchema(schema->oid, catalog::kUsagePrivilege);
 }
 
-// Returns the schemas in which to look for the last part of `name`.
+}  // namespace
+
 std::vector<std::string> SchemasToSearch(Binder& binder, const parser::QualifiedName& name,
                                          int location) {
   if (name.size() == 1) return binder.path();
@@ -48,6 +50,24 @@ std::vector<std::string> SchemasToSearch(Binder& binder, const parser::Qualified
     Rethrow(std::move(usable), location);
   }
   return {schema};
+}
+
+namespace {
+
+// Returns the type that "table.column%TYPE" stands for.
+sql::Type TypeOfColumn(Binder& binder, const parser::TypeName& name) {
+  const parser::QualifiedName& parts = name.names;
+  parser::RelationName relation;
+  relation.name = parts[parts.size() - 2];
+  if (parts.size() > 2) relation.schema = parts[parts.size() - 3];
+  const catalog::TablePtr table = binder.RequireTable(relation);
+  const catalog::ColumnDescriptor* column = table->FindColumn(parts.back());
+  if (column == nullptr) {
+    Fail("42703",
+         "column \"" + parts.back() + "\" of relation \"" + relation.name + "\" does not exist");
+  }
+  PrepareType(binder, column->type());
+  return column->type();
 }
 
 // The domains of information_schema are their base types here.
@@ -173,6 +193,12 @@ void PrepareType(Binder& binder, const sql::Type& type) {
   if (!definition->is_domain()) return;
   PrepareType(binder, definition->base);
   if (definition->bound_checks.load() == nullptr) BindDomainChecks(binder, *definition);
+  for (const auto& check : *definition->bound_checks.load()) {
+    sql::Visit(*check, [&binder](const sql::Expr& e) {
+      if (e.routine != nullptr) NoteCall(binder, e.routine);
+      return true;
+    });
+  }
 }
 
 sql::Type TypeOfOid(Binder& binder, sql::TypeOid oid, int32_t typmod) {
@@ -184,6 +210,7 @@ sql::Type TypeOfOid(Binder& binder, sql::TypeOid oid, int32_t typmod) {
 }
 
 sql::Type Binder::ResolveType(const parser::TypeName& name) {
+  if (name.of_column) return TypeOfColumn(*this, name);
   const sql::TypeOid pinned = PinnedType(name.location);
   sql::Type type = pinned != 0 ? TypeOfOid(*this, pinned) : RequireNamedType(*this, name);
   if (type.definition != nullptr && type.oid != sql::oid::kRecord)

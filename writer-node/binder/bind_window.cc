@@ -223,7 +223,7 @@ ExprPtr BindWindowCall(Binder& binder, const parser::FunctionCall& call, const s
     bound.function = signature->function;
     ResolveWindowFunction(binder, *signature, call.location, &bound.spec);
   } else {
-    ResolveAggregateCall(call, name, &bound.spec);
+    ResolveAggregateCall(binder, call, name, &bound.spec);
   }
   if (call.filter != nullptr) {
     bound.spec.filter = binder.BindPredicate(*call.filter, scope, Clause::kFilter);

@@ -133,11 +133,11 @@ void Binder::NoteType(sql::TypeOid type, int location) {
   if (std::find(out_->types.begin(), out_->types.end(), type) == out_->types.end()) {
     out_->types.push_back(type);
   }
-  if (location >= 0 && view_ == nullptr) named_types_[location] = type;
+  if (location >= 0 && view_ == nullptr && stored_expressions_ == 0) named_types_[location] = type;
 }
 
 sql::TypeOid Binder::PinnedType(int location) const {
-  if (view_ == nullptr) return 0;
+  if (view_ == nullptr || stored_expressions_ > 0) return 0;
   for (const catalog::PinnedType& type : view_->types) {
     if (static_cast<int>(type.offset) == location) return type.oid;
   }

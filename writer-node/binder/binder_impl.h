@@ -283,6 +283,7 @@ class Binder {
   std::map<int, sql::TypeOid> named_types_;     // by location
   int locking_clauses_ = 0;
   std::map<catalog::Oid, std::shared_ptr<const sql::Function>> routines_;
+  int stored_expressions_ = 0;               // how many calls of BindCatalogExpr() are under way
   std::vector<catalog::Oid> open_routines_;  // whose defaults or bodies are being bound
   std::vector<catalog::Oid> open_policies_;  // the tables whose policies are being bound
   uintptr_t stack_top_ = 0;

@@ -33,6 +33,15 @@ struct BoundMergeWhen {
   BoundAssignments set;
 };
 
+// A condition that row-level security puts on a row. A row that fails it is an error.
+struct PolicyCheck {
+  // The first two are about the new row, the others about the existing one.
+  enum class Moment : uint8_t { kInsert, kUpdate, kConflict, kMergeUpdate, kMergeDelete };
+  Moment moment = Moment::kInsert;
+  std::string message;
+  ExprPtr condition;
+};
+
 // INSERT, UPDATE, DELETE or MERGE, as a statement or as an item of WITH.
 struct BoundModify {
   ModifyKind kind = ModifyKind::kInsert;
@@ -54,6 +63,8 @@ struct BoundModify {
   std::vector<BoundMergeWhen> whens;
   // WITH CHECK OPTION: the name of a view, and its condition over new_columns.
   std::vector<std::pair<std::string, ExprPtr>> view_checks;
+  std::vector<PolicyCheck> policy_checks;  // over policy_columns
+  std::vector<BoundColumn> policy_columns;
 
   ConflictAction on_conflict = ConflictAction::kError;
   std::vector<IndexId> arbiters;

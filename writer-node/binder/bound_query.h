@@ -49,6 +49,8 @@ struct From {
   std::string alias;
   std::vector<BoundColumn> columns;  // kTable: of all columns of the descriptor, in its order
   ExprPtr filter;                    // the WHERE of a sub-select that the planner replaced by it
+  ExprPtr
+      policy;  // of a table: what row-level security requires. It is tested before anything else.
 
   catalog::TablePtr table;        // kTable
   catalog::SequencePtr sequence;  // kSequence

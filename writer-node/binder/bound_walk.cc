@@ -19,6 +19,7 @@ class QueryWalker {
     Walk(&from->on);
     Walk(&from->merged);
     Walk(&from->filter);
+    Walk(&from->policy);
   }
 
   void Walk(AggregateSpec* aggregate) {

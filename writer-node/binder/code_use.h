@@ -11,7 +11,7 @@ namespace borealis::binder {
 struct CodeUse {
   // It calls user-defined functions or fires triggers, which may run statements of their own.
   bool runs = false;
-  bool calls_volatile = false;  // one of the functions is volatile, and so may write
+  std::vector<uint32_t> volatile_routines;  // the OIDs of those of the functions that may write
   // Of the catalog that it was bound against. Any new or changed routine can change its meaning.
   uint64_t routines_digest = 0;
   // Owns the user-defined functions and aggregates that it points to.

@@ -145,6 +145,7 @@ sql::SqlResult<std::vector<sql::ObjectAddress>> Definitions::References(
           {sql::ObjectClass::kRelation, table->oid, table->AttNum(table->columns[e.slot].id)});
       return true;
     }
+    if (e.routine != nullptr) found.insert({sql::ObjectClass::kFunction, e.routine->oid});
     if (e.type.oid >= catalog::kFirstUserOid) found.insert({sql::ObjectClass::kType, e.type.oid});
     if (e.kind == sql::ExprKind::kConst && e.type.oid == sql::oid::kRegclass &&
         !e.value.is_null()) {
@@ -254,6 +255,8 @@ sql::SqlResult<std::string> Definitions::Constraint(
   } else if (constraint.type == catalog::ConstraintType::kExclusion) {
     SQL_ASSIGN_OR_RETURN(text, IndexBody(table, *table.FindIndex(constraint.index), true));
     text.insert(0, "EXCLUDE ");
+  } else if (constraint.type == catalog::ConstraintType::kTrigger) {
+    text = "TRIGGER";
   } else {
     const catalog::IndexDescriptor& index = *table.FindIndex(constraint.index);
     text = constraint.type == catalog::ConstraintType::kPrimaryKey ? "PRIMARY KEY " : "UNIQUE ";

@@ -249,7 +249,11 @@ void ExprPrinter::PrintCall(const sql::Expr& call) {
     PrintOperand(*call.args[0], call);
     return Close();
   }
-  if (PrintKeywordCall(call)) return;
+  if (call.routine == nullptr && PrintKeywordCall(call)) return;
+  if (call.routine != nullptr) {
+    const auto name = session_->Catalog()->NameOf(sql::ObjectClass::kFunction, function.oid);
+    if (name && !name->visible) out_ += sql::QuoteIdentifier(name->schema) + ".";
+  }
   if (function.name.starts_with("_pg_")) out_ += "information_schema.";
   out_ += sql::QuoteIdentifier(function.name) + "(";
   size_t given = call.args.size();
@@ -260,7 +264,8 @@ void ExprPrinter::PrintCall(const sql::Expr& call) {
   }
   for (size_t i = 0; i < given; ++i) {
     if (i > 0) out_ += ", ";
-    if (call.all && i + 1 == given) out_ += "VARIADIC ";
+    if ((call.all || (call.routine != nullptr && function.variadic)) && i + 1 == given)
+      out_ += "VARIADIC ";
     Print(*call.args[i]);
   }
   out_ += ')';

@@ -102,6 +102,22 @@ void QueryPrinter::PrintQuery(const parser::SelectStmt& select, Scope* outer, Na
   indent_ = indent;
 }
 
+void QueryPrinter::PrintCondition(const parser::SelectStmt& select) {
+  Query query;
+  Scope scope(nullptr);
+  scope.query = &query;
+  scope_ = &scope;
+  binder_.BindFromList(select.from, &scope, &query, &query.from);
+  NameRelations(*select.from[0], *query.from[0]);
+  const ExprPtr condition = BindPart(*select.where, Clause::kWhere);
+  // Only sub-selects need to tell the table's columns from their own.
+  for (auto& [id, column] : columns_) {
+    if (!sql::HasSubplans(*condition)) column.relation.clear();
+  }
+  Print(*condition, false);
+  scope_ = nullptr;
+}
+
 void QueryPrinter::PrintWith(const parser::SelectStmt& select, const Scope& with) {
   indent_ += kQueryIndent;
   out_ += select.with[0].recursive ? " WITH RECURSIVE " : " WITH ";

@@ -33,6 +33,8 @@ class QueryPrinter final : public ExprPrinter {
   // UnprintableQuery.
   void PrintQuery(const parser::SelectStmt& select, Scope* outer, Names names,
                   std::span<const BoundColumn> outputs = {});
+  // Prints only the WHERE condition of a query over one table.
+  void PrintCondition(const parser::SelectStmt& select);
 
  private:
   struct Target {

@@ -133,6 +133,18 @@ void QueryPrinter::PrintComputed(const parser::FunctionCall& call, uint32_t id) 
   } else {
     for (const parser::ExprPtr& arg : call.args) args.push_back(BindPart(*arg));
   }
+  // A user-defined aggregate may be outside the reader's search path.
+  for (const catalog::RoutinePtr& routine : call.grouping
+                                                ? std::vector<catalog::RoutinePtr>()
+                                                : binder_.catalog_.FindRoutines(call.name.back())) {
+    const bool meant = call.name.size() > 1
+                           ? call.name[call.name.size() - 2] == routine->schema
+                           : std::ranges::count(binder_.path(), routine->schema) > 0;
+    if (!meant || routine->kind != catalog::RoutineKind::kAggregate) continue;
+    if (!session_->Catalog()->NameOf(sql::ObjectClass::kFunction, routine->oid)->visible)
+      out_ += sql::QuoteIdentifier(routine->schema) + ".";
+    break;
+  }
   out_ += call.grouping ? "GROUPING" : sql::QuoteIdentifier(call.name.back());
   out_ += call.star ? "(*" : (call.distinct ? "(DISTINCT " : "(");
   PrintList(args);

@@ -44,4 +44,26 @@ sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
   return printer.Take() + ";";
 }
 
+sql::SqlResult<std::string> PrintStoredCondition(sql::SessionContext* session,
+                                                 const catalog::SnapshotPtr& catalog,
+                                                 const catalog::PinnedQuery& pinned, bool pretty) {
+  SQL_ASSIGN_OR_RETURN(const auto parsed, parser::Parse(pinned.sql));
+  BindOptions options;
+  options.catalog = catalog;
+  options.search_path = pinned.search_path;
+  Binder binder(options);
+  binder.view_ = &pinned;
+  binder.defining_view_ = true;
+  QueryPrinter printer(session, binder, pinned.sql, pretty);
+  const std::string as_written = pinned.sql.substr(pinned.sql.find(" WHERE ") + sizeof(" WHERE"));
+  try {
+    printer.PrintCondition(static_cast<const parser::SelectStmt&>(*parsed[0].statement));
+  } catch (const UnprintableQuery&) {
+    return as_written;
+  } catch (const BindFailure&) {
+    return as_written;
+  }
+  return printer.Take();
+}
+
 }  // namespace borealis::binder

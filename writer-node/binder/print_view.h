@@ -5,6 +5,7 @@
 
 #include "common/sql/error.h"
 #include "writer-node/catalog/snapshot.h"
+#include "writer-node/catalog/view_definition.h"
 
 namespace borealis::sql {
 class SessionContext;
@@ -17,5 +18,10 @@ namespace borealis::binder {
 sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
                                       const catalog::SnapshotPtr& catalog,
                                       const catalog::TableDescriptor& view, bool pretty);
+
+// Returns the condition of a policy, which is stored as a query over its table.
+sql::SqlResult<std::string> PrintStoredCondition(sql::SessionContext* session,
+                                                 const catalog::SnapshotPtr& catalog,
+                                                 const catalog::PinnedQuery& pinned, bool pretty);
 
 }  // namespace borealis::binder

@@ -1,5 +1,7 @@
 #include "writer-node/binder/snapshot_lookup.h"
 
+#include <set>
+
 #include "common/sql/aggregates.h"
 #include "common/sql/collation.h"
 #include "common/sql/functions.h"
@@ -8,8 +10,10 @@
 #include "common/sql/system/acl_text.h"
 #include "common/sql/system/display_names.h"
 #include "common/sql/type_functions.h"
+#include "writer-node/binder/code_definitions.h"
 #include "writer-node/binder/definitions.h"
 #include "writer-node/binder/guard.h"
+#include "writer-node/binder/policies.h"
 #include "writer-node/binder/print_view.h"
 #include "writer-node/binder/view_keys.h"
 #include "writer-node/binder/view_target.h"
@@ -29,9 +33,12 @@ struct FixedObject {
   uint32_t oid;
   std::string_view name;
 };
-constexpr FixedObject kFixedObjects[] = {{ObjectClass::kTablespace, 1663, "pg_default"},
-                                         {ObjectClass::kTablespace, 1664, "pg_global"},
-                                         {ObjectClass::kLanguage, 12, "internal"}};
+constexpr FixedObject kFixedObjects[] = {
+    {ObjectClass::kTablespace, 1663, "pg_default"},
+    {ObjectClass::kTablespace, 1664, "pg_global"},
+    {ObjectClass::kLanguage, catalog::kInternalLanguageOid, "internal"},
+    {ObjectClass::kLanguage, catalog::kSqlLanguageOid, "sql"},
+    {ObjectClass::kLanguage, catalog::kPlpgsqlLanguageOid, "plpgsql"}};
 
 ObjectName MakeObjectName(std::string_view schema, std::string_view name) {
   return {std::string(schema), std::string(name)};
@@ -70,6 +77,9 @@ std::optional<ObjectName> StoredName(const catalog::CatalogSnapshot& catalog, Ob
   } else if (kind == ObjectClass::kCollation) {
     const auto collation = catalog::FindCollationEntry(catalog, oid);
     if (collation) return MakeObjectName(collation->schema, collation->name);
+  } else if (kind == ObjectClass::kFunction) {
+    if (const auto routine = catalog.FindRoutineByOid(oid))
+      return MakeObjectName(routine->schema, routine->name);
   } else if (kind == ObjectClass::kRole) {
     if (const auto role = catalog.FindRoleByOid(oid)) return ObjectName{"", role->name};
   } else if (kind == ObjectClass::kSchema) {
@@ -158,6 +168,9 @@ std::optional<uint32_t> ObjectPrivileges(const catalog::CatalogSnapshot& catalog
   if (kind == ObjectClass::kSchema) {
     if (const auto* schema = catalog.FindSchemaByOid(oid))
       return on(*schema, catalog::AclKind::kSchema);
+  } else if (kind == ObjectClass::kFunction) {
+    if (const auto routine = catalog.FindRoutineByOid(oid))
+      return on(*routine, catalog::AclKind::kFunction);
   } else if (kind == ObjectClass::kDatabase) {
     if (const auto found = catalog.FindDatabaseByOid(oid))
       return on(*found, catalog::AclKind::kDatabase);
@@ -217,7 +230,47 @@ std::optional<ObjectName> SnapshotLookup::NameOf(ObjectClass kind, uint32_t oid)
   std::optional<ObjectName> found = StoredName(*snapshot_(), kind, oid);
   if (!found) return BuiltinName(kind, oid);
   if (IsSchemaObject(kind)) found->visible = Find(kind, {found->name}) == oid;
+  if (kind == ObjectClass::kFunction)
+    found->visible = std::ranges::count(FindRoutines({found->name}, nullptr), oid) > 0;
   return found;
+}
+
+std::vector<uint32_t> SnapshotLookup::FindRoutines(const std::vector<std::string>& name,
+                                                   const std::vector<uint32_t>* args) {
+  const std::vector<catalog::RoutinePtr> named = snapshot_()->FindRoutines(name.back());
+  std::vector<uint32_t> found;
+  std::set<std::vector<uint32_t>> seen;  // a routine hides those with its types in later schemas
+  for (const std::string& schema :
+       name.size() > 1 ? std::vector{RealSchemaName(*session_, name[name.size() - 2])}
+                       : session_->SearchPath(true)) {
+    if (name.size() == 1 && schema.starts_with("pg_temp_")) continue;
+    for (const catalog::RoutinePtr& routine : named) {
+      if (routine->schema != schema || (args != nullptr && routine->InputTypes() != *args))
+        continue;
+      if (seen.insert(routine->InputTypes()).second) found.push_back(routine->oid);
+    }
+  }
+  return found;
+}
+
+OptionalText SnapshotLookup::RoutineText(uint32_t oid, bool with_types) {
+  const catalog::RoutinePtr routine = snapshot_()->FindRoutineByOid(oid);
+  if (routine == nullptr) return std::nullopt;
+  const std::vector<uint32_t> types = routine->InputTypes();
+  const bool visible =
+      FindRoutines({routine->name}, with_types ? &types : nullptr) == std::vector{oid};
+  const std::string name = sql::DisplayName({routine->schema, routine->name, visible});
+  std::string list;
+  for (const uint32_t type : types)
+    list += (list.empty() ? "" : ",") + sql::DisplayType(this, type, -1);
+  return with_types ? name + "(" + list + ")" : name;
+}
+
+bool SnapshotLookup::IsSubjectToPolicies(uint32_t role, uint32_t oid) {
+  const catalog::SnapshotPtr catalog = snapshot_();
+  const catalog::TablePtr table = catalog->FindTableByOid(oid);
+  return table != nullptr && table->row_security &&
+         catalog::RoleAccess(*catalog, role).IsSubjectToPolicies(*table);
 }
 
 std::optional<uint32_t> SnapshotLookup::Find(ObjectClass kind,
@@ -275,6 +328,8 @@ sql::SqlResult<OptionalText> SnapshotLookup::Definition(sql::DefinitionKind kind
                                                         int column, bool pretty) {
   if (kind == sql::DefinitionKind::kConstraint) return ConstraintText(oid, pretty);
   const catalog::SnapshotPtr catalog = snapshot_();
+  if (kind >= sql::DefinitionKind::kTrigger)
+    return CodeDefinition(session_, catalog, kind, oid, column, pretty);
   if (kind == sql::DefinitionKind::kRule) {
     for (const auto& [id, view] : catalog->tables()) {
       if (oid == 0 || view->view.rule_oid != oid) continue;
@@ -303,6 +358,15 @@ sql::SqlResult<OptionalText> SnapshotLookup::Expression(std::string_view tree, u
   const catalog::SnapshotPtr catalog = snapshot_();
   const catalog::TablePtr table = catalog->FindTableByOid(relation);
   if (table == nullptr && relation != 0) return OptionalText();
+  if (table != nullptr && tree.starts_with(catalog::kPolicyTreePrefix) &&
+      tree.size() > catalog::kPolicyTreePrefix.size()) {
+    tree.remove_prefix(catalog::kPolicyTreePrefix.size());
+    const auto policy =
+        std::ranges::find(table->policies, tree.substr(1), &catalog::PolicyDescriptor::name);
+    if (policy == table->policies.end()) return OptionalText();
+    return Present(PrintPolicyCondition(session_, catalog,
+                                        tree[0] == 'c' ? policy->check : policy->visible, pretty));
+  }
   return Present(Definitions(session_, catalog, pretty).Expression(tree, table.get()));
 }
 

@@ -39,6 +39,11 @@ class SnapshotLookup final : public sql::CatalogLookup {
       std::string_view table, std::string_view key_column, uint32_t key,
       const std::vector<std::string_view>& columns) override;
 
+  std::vector<uint32_t> FindRoutines(const std::vector<std::string>& name,
+                                     const std::vector<uint32_t>* args) override;
+  std::optional<std::string> RoutineText(uint32_t oid, bool with_types) override;
+  bool IsSubjectToPolicies(uint32_t role, uint32_t table) override;
+
  private:
   // Returns the OID of the table or domain that has the constraint; 0 if there is none.
   uint32_t ConstraintOwner(const catalog::CatalogSnapshot& catalog, uint32_t constraint);

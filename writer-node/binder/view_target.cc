@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/views.h"
 
 namespace borealis::binder {
@@ -45,7 +46,7 @@ ViewTarget::ViewTarget(Binder& binder, catalog::TablePtr view, BoundModify* modi
 std::vector<ViewTarget::Column> ViewTarget::TakeBase(FromPtr table, BoundModify* modify) {
   table_ = std::move(table);
   table_row_ = table_->columns;
-  modify->table = table_->table;
+  modify->table = table_->view != nullptr ? table_->view : table_->table;
   modify->old_columns = table_row_;
   modify->new_columns = table_row_;
   std::vector<Column> out;
@@ -73,11 +74,13 @@ std::vector<ViewTarget::Column> ViewTarget::Unfold(const catalog::TableDescripto
   const catalog::Oid role = item->check_as;
   const std::vector<BoundColumn> shown = item->columns;
   const catalog::TablePtr under = item->view != nullptr ? item->view : item->table;
+  // A view whose triggers make the change counts as a table.
+  const bool unfolds = under->is_view() && !HasInsteadTrigger(*under, modify->kind);
   const std::vector<Column> lower =
-      under->is_view() ? Unfold(*under, item->query.get(), check_all || check == "cascaded", modify)
-                       : TakeBase(std::move(item), modify);
+      unfolds ? Unfold(*under, item->query.get(), check_all || check == "cascaded", modify)
+              : TakeBase(std::move(item), modify);
   levels_.push_back({under->oid, role});
-  for (size_t i = 0; under->is_view() && i < shown.size(); ++i) {
+  for (size_t i = 0; unfolds && i < shown.size(); ++i) {
     stands_for_[shown[i].id] = sql::Clone(*lower[i].value);
   }
   if (query->where != nullptr) {

@@ -21,6 +21,8 @@ class ViewTarget {
   ViewTarget(Binder& binder, catalog::TablePtr view, BoundModify* modify);
 
   const catalog::TablePtr& view() const { return view_; }
+  // Returns the role whose privileges and policies count for the table; 0 for the current one.
+  catalog::Oid table_role() const { return levels_.front().role; }
   FromPtr TakeTable() { return std::move(table_); }
 
   // Returns the position in the table of a column of the view: 0A000 if it is computed.

@@ -169,6 +169,42 @@ QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view) {
   }
 }
 
+ExprPtr BindStoredCondition(Binder& binder, const std::string& stored,
+                            const catalog::TablePtr& table, const std::vector<BoundColumn>& row,
+                            catalog::Oid role) {
+  const auto definition = catalog::DecodeViewDefinition(stored);
+  if (!definition || definition->relations.empty())
+    Fail("XX001", "a policy of table \"" + table->name + "\" cannot be read");
+  const auto parsed = Check(parser::Parse(definition->sql), -1);
+
+  // The table comes first in the text. It and its columns have the names that they had then.
+  const catalog::PinnedRelation& pinned = definition->relations[0];
+  Scope scope(nullptr);
+  ScopeRelation& relation = scope.relations.emplace_back();
+  relation.alias = pinned.name;
+  relation.schema = table->schema;
+  relation.table = table;
+  for (const catalog::PinnedColumn& column : pinned.columns) {
+    const int position = table->ColumnPosition(column.id);
+    if (position < 0) continue;
+    const BoundColumn& bound = row[static_cast<size_t>(position)];
+    relation.columns.push_back(
+        {column.name, bound.id, bound.type, table->oid, table->AttNum(column.id)});
+  }
+  scope.unqualified = relation.columns;
+
+  catalog::TableDescriptor as_view;
+  as_view.owner = role;
+  const InsideView inside(binder, as_view, *definition);
+  try {
+    return binder.BindPredicate(*static_cast<const parser::SelectStmt&>(*parsed[0].statement).where,
+                                &scope, Clause::kWhere);
+  } catch (BindFailure& failure) {
+    failure.location = -1;
+    throw;
+  }
+}
+
 sql::SqlResult<std::unique_ptr<Statement>> BindViewQuery(const catalog::TableDescriptor& view,
                                                          const BindOptions& options) {
   return Guard<std::unique_ptr<Statement>>(options, [&] {

@@ -34,4 +34,13 @@ sql::SqlResult<std::unique_ptr<Statement>> BindViewQuery(const catalog::TableDes
 // Binds the stored query of a view within the binder's statement. Throws BindFailure.
 QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view);
 
+// Binds the stored condition of a policy over a row of its table. Its sub-selects need the
+// privileges of `role`, or of the current role if that is 0. Throws BindFailure.
+sql::ExprPtr BindStoredCondition(Binder& binder, const std::string& stored,
+                                 const catalog::TablePtr& table,
+                                 const std::vector<BoundColumn>& row, catalog::Oid role);
+
+// Returns a view as an item of FROM. Defined in bind_from.cc.
+FromPtr ViewAsFrom(Binder& binder, const catalog::TablePtr& view, const std::string& alias);
+
 }  // namespace borealis::binder

@@ -2,6 +2,7 @@
 // pg_depend, so a missing row there makes a dump that cannot be restored.
 #include <set>
 
+#include "writer-node/catalog/virtual_code.h"
 #include "writer-node/catalog/virtual_schema.h"
 
 namespace borealis::catalog {
@@ -102,8 +103,7 @@ void AddViewDependencies(RowMaker& rows, const TableDescriptor& view) {
     Depend(rows, rule, {ObjectClass::kRelation, oid, column}, 'n');
   }
   for (const Oid oid : view.view.objects) {
-    const bool is_type = FindTypeEntry(rows.catalog(), oid).has_value();
-    Depend(rows, rule, {is_type ? ObjectClass::kType : ObjectClass::kRelation, oid}, 'n');
+    Depend(rows, rule, AddressOf(rows.catalog(), oid), 'n');
   }
 }
 
@@ -161,6 +161,9 @@ void AddTypeDependencies(RowMaker& rows, const TypeDescriptor& type) {
 
 void PgDepend(RowMaker& rows) {
   const CatalogSnapshot& catalog = rows.catalog();
+  ListCodeDependencies(rows, [&rows](const Address& object, const Address& on, char type) {
+    Depend(rows, object, on, type);
+  });
   const std::optional<Oid> key = rows.OidKey("objid");
   if (const auto relation = key ? FindRelationEntry(catalog, *key) : std::nullopt) {
     if (relation->sequence != nullptr) {
@@ -253,6 +256,9 @@ void PgDescription(RowMaker& rows) {
   ForEachRelation(rows, of_relation ? "objoid" : "", "",
                   [&rows](const RelationEntry& relation) { AddRelationComments(rows, relation); });
   if (of_relation) return;
+  ListCodeComments(catalog, [&rows](const Address& object, const std::string& comment) {
+    AddComment(rows, object, comment);
+  });
   for (const auto& [oid, schema] : catalog.schemas()) {
     AddComment(rows, {ObjectClass::kSchema, oid}, schema.comment);
   }

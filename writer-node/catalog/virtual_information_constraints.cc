@@ -46,7 +46,7 @@ void TableConstraints(RowMaker& rows) {
       rows.YesNo("nulls_distinct", !table.FindIndex(constraint.index)->nulls_not_distinct);
     };
     for (const ConstraintDescriptor& constraint : table.constraints) {
-      if (constraint.type != ConstraintType::kExclusion) add(constraint.name, constraint);
+      if (constraint.type != ConstraintType::kTrigger && constraint.type != ConstraintType::kExclusion) add(constraint.name, constraint);
     }
     for (const ColumnDescriptor& column : VisibleColumns(table)) {
       if (column.not_null) add(NotNullName(table, column), ConstraintDescriptor());
@@ -91,7 +91,8 @@ void ConstraintUsage(RowMaker& rows) {
       rows.Named("constraint", table.schema, constraint.name);
     };
     if (!rows.Has("column_name")) {
-      if (constraint.type != ConstraintType::kCheck) add();
+      if (constraint.type != ConstraintType::kCheck && constraint.type != ConstraintType::kTrigger)
+        add();
       return;
     }
     for (const ColumnId column : foreign ? constraint.ref_columns : constraint.columns) {

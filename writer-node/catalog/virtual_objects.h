@@ -114,6 +114,9 @@ enum class TreeForm : char {
 };
 // Stands for the query of a view, whose references are the primary keys that it groups by.
 inline constexpr std::string_view kViewQueryTree = "{q0}";
+// Begins the tree of a policy's condition. 'u' for USING or 'c' for WITH CHECK follows, then the
+// policy's name.
+inline constexpr std::string_view kPolicyTreePrefix = "{p0}";
 std::string MakeTree(TreeForm form, Oid type, std::string_view text);
 // Returns the default or the generation expression of a column; empty if it has none.
 std::string DefaultTree(const ColumnDescriptor& column);

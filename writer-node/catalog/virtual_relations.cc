@@ -22,7 +22,10 @@ void SetTableClass(RowMaker& rows, const TableDescriptor& table, char kind) {
   rows.Int("relchecks", std::ranges::count_if(table.constraints, is_check));
   rows.Bool("relhasindex", !VisibleIndexes(table).empty());
   rows.Bool("relhasrules", !table.is_virtual && (kind == 'v' || kind == 'm'));
-  rows.Bool("relhastriggers", HasForeignKeyTriggers(rows.catalog(), table));
+  rows.Bool("relhastriggers",
+            !table.triggers.empty() || HasForeignKeyTriggers(rows.catalog(), table));
+  rows.Bool("relrowsecurity", table.row_security)
+      .Bool("relforcerowsecurity", table.force_row_security);
   rows.Bool("relispopulated", table.view.populated);
   if (stored && !table.is_virtual) rows.Char("relreplident", table.replica_identity);
   rows.Options("reloptions", table.options);
@@ -259,8 +262,9 @@ void PgTables(RowMaker& rows) {
     rows.Add().Str("schemaname", table.schema).Str("tablename", table.name);
     rows.Str("tableowner", rows.RoleName(table.owner));
     rows.Bool("hasindexes", !VisibleIndexes(table).empty()).Bool("hasrules", false);
-    rows.Bool("hastriggers", HasForeignKeyTriggers(rows.catalog(), table));
-    rows.Bool("rowsecurity", false);
+    rows.Bool("hastriggers",
+              !table.triggers.empty() || HasForeignKeyTriggers(rows.catalog(), table));
+    rows.Bool("rowsecurity", table.row_security);
   });
 }
 

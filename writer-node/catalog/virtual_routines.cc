@@ -1,13 +1,12 @@
-// Functions, aggregates, operators and casts, all of them built in.
+// Functions, aggregates, operators and casts.
 #include "common/sql/aggregates.h"
 #include "common/sql/functions.h"
 #include "common/sql/type_functions.h"
+#include "writer-node/catalog/virtual_code.h"
 #include "writer-node/catalog/virtual_schema.h"
 
 namespace borealis::catalog {
 namespace {
-
-constexpr Oid kInternalLanguageOid = 12;
 
 // Returns false, and adds nothing, if the row is not wanted.
 bool AddProcedure(RowMaker& rows, Oid oid, std::string_view name,
@@ -23,6 +22,7 @@ bool AddProcedure(RowMaker& rows, Oid oid, std::string_view name,
 }
 
 void PgProc(RowMaker& rows) {
+  AddUserProcedures(rows);
   for (const sql::TypeFunction& function : sql::TypeFunctions()) {
     if (!AddProcedure(rows, function.oid, function.name, function.args, function.result)) continue;
     rows.Char("provolatile", function.volatility);
@@ -44,6 +44,7 @@ void PgProc(RowMaker& rows) {
 }
 
 void PgAggregate(RowMaker& rows) {
+  AddUserAggregates(rows);
   for (const sql::Aggregate& aggregate : sql::AllAggregates()) {
     rows.Add().Int("aggfnoid", aggregate.oid).Char("aggkind", static_cast<char>(aggregate.form));
     rows.Int("aggnumdirectargs", aggregate.direct_args).Int("aggtranstype", aggregate.result);
@@ -89,6 +90,17 @@ void PgCast(RowMaker& rows) {
 void PgLanguage(RowMaker& rows) {
   rows.Add().Int("oid", kInternalLanguageOid).Str("lanname", "internal");
   rows.Int("lanowner", kBootstrapRoleOid);
+  rows.Add()
+      .Int("oid", kSqlLanguageOid)
+      .Str("lanname", "sql")
+      .Int("lanowner", kBootstrapRoleOid)
+      .Bool("lanpltrusted", true);
+  rows.Add()
+      .Int("oid", kPlpgsqlLanguageOid)
+      .Str("lanname", "plpgsql")
+      .Int("lanowner", kBootstrapRoleOid)
+      .Bool("lanpltrusted", true)
+      .Bool("lanispl", true);
 }
 
 }  // namespace

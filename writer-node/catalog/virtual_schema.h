@@ -43,6 +43,7 @@ struct VirtualSource {
 std::vector<VirtualSource> RelationSources();
 std::vector<VirtualSource> TypeSources();
 std::vector<VirtualSource> RoutineSources();
+std::vector<VirtualSource> CodeSources();
 std::vector<VirtualSource> AccessSources();
 std::vector<VirtualSource> DependencySources();
 std::vector<VirtualSource> ActivitySources();

@@ -67,9 +67,10 @@ struct VirtualRegistry {
     AddShapes(SystemViewShapes(), kPgCatalogSchemaOid, true);
     AddShapes(InformationSchemaShapes(), kInformationSchemaOid, true);
     for (const auto& [oid, entry] : by_oid) all.push_back(entry->table);
-    for (const auto family : {RelationSources, TypeSources, RoutineSources, AccessSources,
-                              DependencySources, ActivitySources, InformationTableSources,
-                              InformationConstraintSources, InformationPrivilegeSources}) {
+    for (const auto family :
+         {RelationSources, TypeSources, RoutineSources, AccessSources, DependencySources,
+          ActivitySources, InformationTableSources, CodeSources, InformationConstraintSources,
+          InformationPrivilegeSources}) {
       for (const VirtualSource& source : family()) by_name.at(source.name).source = source;
     }
   }

@@ -4,6 +4,7 @@
 
 #include "writer-node/catalog/sql_types.h"
 #include "writer-node/ddl/alter_column.h"
+#include "writer-node/ddl/code.h"
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/indexes.h"
@@ -207,6 +208,9 @@ constexpr CommandRule kCommandRules[] = {
     {AlterAction::kSetUnlogged, "SET UNLOGGED", "r", 6, SetLogged},
     {AlterAction::kCluster, "CLUSTER ON", "rm", 6, SetCluster},
     {AlterAction::kReplicaIdentity, "REPLICA IDENTITY", "rm", 6, SetReplicaIdentity},
+    {AlterAction::kTriggerState, "ENABLE TRIGGER", "r", 6, SetTriggerState},
+    {AlterAction::kRowSecurity, "ENABLE ROW SECURITY", "r", 6, SetRowSecurity},
+    {AlterAction::kForceRowSecurity, "FORCE ROW SECURITY", "r", 6, SetRowSecurity},
     {AlterAction::kAlreadySo, "SET", "rm", 6, nullptr},
 };
 

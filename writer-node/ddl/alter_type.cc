@@ -5,6 +5,7 @@
 #include "common/sql/collation.h"
 #include "common/sql/io.h"
 #include "writer-node/ddl/alter_column.h"
+#include "writer-node/ddl/code.h"
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/dependencies.h"
 #include "writer-node/ddl/expressions.h"
@@ -24,6 +25,7 @@ SqlStatus CheckNotReadByOthers(const Context& c, const TableDescriptor& table,
         .WithDetail("Column " + Quoted(column.name) + " is used by generated column " +
                     Quoted(other.name) + ".");
   }
+  SQL_RETURN_IF_ERROR(CheckNotReadByCode(c, table, column));
   for (const auto& [id, view] : c.catalog().tables()) {
     if (!ViewReads(*view, table.oid, column.id)) continue;
     return SqlStatus("0A000", "cannot alter type of a column used by a view or rule")

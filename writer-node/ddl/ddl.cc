@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "writer-node/ddl/code.h"
 #include "writer-node/ddl/context.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/indexes.h"
@@ -77,6 +78,14 @@ constexpr StatementRule kStatementRules[] = {
     {StatementKind::kCreateCollation, "CREATE COLLATION",
      Call<parser::CreateCollationStmt, CreateCollation>},
     {StatementKind::kReindex, "REINDEX", Call<parser::ReindexStmt, Reindex>},
+    // CodeCommandTag() names these.
+    {StatementKind::kCreateRoutine, nullptr, Call<parser::CreateRoutineStmt, CreateRoutine>},
+    {StatementKind::kAlterRoutine, nullptr, Call<parser::AlterRoutineStmt, AlterRoutine>},
+    {StatementKind::kDropRoutines, nullptr, Call<parser::DropRoutinesStmt, DropRoutines>},
+    {StatementKind::kCreateTrigger, nullptr, Call<parser::CreateTriggerStmt, CreateTrigger>},
+    {StatementKind::kPolicy, nullptr, Call<parser::PolicyStmt, DefinePolicy>},
+    {StatementKind::kAlterTablePart, nullptr, Call<parser::AlterTablePartStmt, AlterTablePart>},
+    {StatementKind::kExtension, nullptr, Call<parser::ExtensionStmt, RunExtensionStatement>},
 };
 
 std::optional<ObjectKind> ObjectOf(const Statement& statement) {
@@ -108,6 +117,7 @@ std::vector<TablePtr> TemporaryTables(const Context& c) {
 std::string CommandTag(const Statement& statement) {
   const auto* rule = std::ranges::find(kStatementRules, statement.kind, &StatementRule::kind);
   if (rule == std::end(kStatementRules)) return "";
+  if (rule->tag == nullptr) return CodeCommandTag(statement);
   if (statement.kind == StatementKind::kCreateTableAs &&
       Downcast<parser::CreateTableAsStmt>(statement).materialized) {
     return "CREATE MATERIALIZED VIEW";
@@ -128,12 +138,8 @@ SqlStatus DropByOid(Host& host, const std::vector<Oid>& oids, bool cascade) {
   SQL_RETURN_IF_ERROR(c.Refresh());
   std::vector<Object> objects;
   for (const Oid oid : oids) {
-    if (c.catalog().FindTableByOid(oid)) objects.push_back({Object::Kind::kRelation, oid});
-    if (c.catalog().FindSequenceByOid(oid)) objects.push_back({Object::Kind::kSequence, oid});
-    if (c.catalog().FindTypeByOid(oid)) objects.push_back({Object::Kind::kType, oid});
-    if (c.catalog().FindCollationByOid(oid)) objects.push_back({Object::Kind::kCollation, oid});
-    if (c.catalog().FindSchemaByOid(oid) != nullptr)
-      objects.push_back({Object::Kind::kSchema, oid});
+    if (const std::optional<Object> object = ObjectByOid(c.catalog(), oid))
+      objects.push_back(*object);
   }
   return DropObjects(c, objects, cascade);
 }

@@ -25,6 +25,8 @@ struct QueryColumn {
 };
 using RowSink = std::function<sql::SqlStatus(const sql::Row&)>;
 
+class CodeServices;
+
 // What DDL needs of the session that runs it. The defaults are for a host without a client.
 class Host {
  public:
@@ -34,6 +36,8 @@ class Host {
   virtual catalog::Catalog* catalog() = 0;
   // Returns what expressions are evaluated with; may be null.
   virtual sql::SessionContext* functions() = 0;
+  // Returns null if the host cannot run code.
+  virtual CodeServices* code() { return nullptr; }
   // Returns the session's database with the transaction's uncommitted DDL.
   virtual sql::SqlResult<catalog::SnapshotPtr> ExactCatalog() = 0;
   // The options also name the current role and the search path.

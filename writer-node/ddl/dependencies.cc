@@ -1,8 +1,10 @@
 #include "writer-node/ddl/dependencies.h"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 
+#include "writer-node/ddl/code.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/indexes.h"
 
@@ -53,6 +55,7 @@ class DependentFinder {
         Add({Kind::kIndex, table->oid, table->FindIndex(key.index)->oid}, true);
       }
     }
+    std::ranges::copy(CodeDependentsOf(catalog_, object), std::back_inserter(found_));
     std::ranges::stable_sort(found_, {}, [](const Dependent& d) {
       return std::tuple(d.automatic, d.object.kind >= Kind::kIndex ? d.object.part : d.object.oid);
     });
@@ -208,6 +211,18 @@ std::string Describe(const Context& c, const Object& object) {
       return named("collation", catalog.FindCollationByOid(object.oid));
     case Kind::kSchema:
       return "schema " + catalog.FindSchemaByOid(object.oid)->name;
+    case Kind::kRoutine:
+      return DescribeRoutine(c, *catalog.FindRoutineByOid(object.oid));
+    case Kind::kExtension:
+      return "extension " + catalog.FindExtensionByOid(object.oid)->name;
+    case Kind::kTrigger:
+      return "trigger " +
+             std::ranges::find(table->triggers, object.part, &TriggerDescriptor::oid)->name +
+             " on " + whole;
+    case Kind::kPolicy:
+      return "policy " +
+             std::ranges::find(table->policies, object.part, &PolicyDescriptor::oid)->name +
+             " on " + whole;
     case Kind::kColumn:
       return "column " + table->FindColumn(ColumnId(object.part))->name + " of " + whole;
     case Kind::kDefault:

@@ -17,18 +17,22 @@ struct Object {
     kType,
     kCollation,
     kSchema,
+    kRoutine,
+    kExtension,
     // Parts of the relation `oid`.
     kColumn,
     kDefault,
     kIndex,
     kConstraint,
+    kTrigger,
+    kPolicy,
     // A part of the type `oid`.
     kDomainCheck,
   };
 
   Kind kind = Kind::kRelation;
   Oid oid = 0;
-  uint32_t part = 0;  // the id of a column, or the OID of an index or constraint
+  uint32_t part = 0;  // the id of a column, or the OID of any other part
   // NOLINTNEXTLINE(modernize-use-nullptr): it mistakes the generated comparison with 0.
   friend auto operator<=>(const Object&, const Object&) = default;
 };

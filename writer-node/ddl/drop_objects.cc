@@ -62,7 +62,8 @@ class DropPlan {
 
 // Describes what `doomed` depends on. A column depends on a relation through its row type.
 std::string DescribeCause(const Context& c, const Doomed& doomed) {
-  const bool typed = doomed.object.kind == Kind::kColumn || doomed.object.kind == Kind::kType;
+  const bool typed = doomed.object.kind == Kind::kColumn || doomed.object.kind == Kind::kType ||
+                     doomed.object.kind == Kind::kRoutine;
   if (!typed || doomed.cause.kind != Kind::kRelation) return Describe(c, doomed.cause);
   const TablePtr table = c.catalog().FindTableByOid(doomed.cause.oid);
   return "type " + c.DisplayName(table->schema, table->name);
@@ -119,6 +120,12 @@ SqlResult<bool> RemoveParts(const Context& c, TableDescriptor* table,
     } else if (part.kind == Kind::kDefault) {
       table->columns[static_cast<size_t>(table->ColumnPosition(ColumnId(part.part)))]
           .default_sql.clear();
+    } else if (part.kind == Kind::kTrigger) {
+      std::erase_if(table->triggers,
+                    [&](const catalog::TriggerDescriptor& t) { return t.oid == part.part; });
+    } else if (part.kind == Kind::kPolicy) {
+      std::erase_if(table->policies,
+                    [&](const catalog::PolicyDescriptor& p) { return p.oid == part.part; });
     } else if (part.kind == Kind::kIndex) {
       std::erase_if(table->secondary, [&](const IndexDescriptor& i) { return i.oid == part.part; });
     } else {
@@ -156,6 +163,8 @@ SqlStatus RemoveWhole(Context& c, const Object& object) {
   if (object.kind == Kind::kSequence) return remove(catalog.FindSequenceByOid(object.oid));
   if (object.kind == Kind::kType) return remove(catalog.FindTypeByOid(object.oid));
   if (object.kind == Kind::kCollation) return remove(catalog.FindCollationByOid(object.oid));
+  if (object.kind == Kind::kRoutine) return remove(catalog.FindRoutineByOid(object.oid));
+  if (object.kind == Kind::kExtension) return remove(catalog.FindExtensionByOid(object.oid));
   if (object.kind == Kind::kSchema) return RemoveSchema(c, *catalog.FindSchemaByOid(object.oid));
   if (object.kind == Kind::kDomainCheck) {
     TypeDescriptor domain = *catalog.FindTypeByOid(object.oid);
@@ -172,6 +181,15 @@ SqlStatus RemoveWhole(Context& c, const Object& object) {
 }  // namespace
 
 SqlStatus DropObjects(Context& c, const std::vector<Object>& objects, bool cascade, bool quiet) {
+  for (const Object& object : objects) {
+    const catalog::ExtensionPtr owner =
+        object.kind < Kind::kColumn ? c.catalog().ExtensionOf(object.oid) : nullptr;
+    if (owner == nullptr || std::ranges::count(objects, Object{Kind::kExtension, owner->oid}) > 0)
+      continue;
+    return SqlStatus("2BP01", "cannot drop " + Describe(c, object) + " because extension " +
+                                  owner->name + " requires it")
+        .WithHint("You can drop extension " + owner->name + " instead.");
+  }
   const DropPlan plan(c.catalog(), objects);
   if (!quiet) SQL_RETURN_IF_ERROR(ReportDependents(c, plan, objects, cascade));
   std::map<Oid, std::vector<Object>> parts;

@@ -17,6 +17,11 @@ constexpr int kParsePrefixBytes = sizeof("SELECT ") - 1;
 bool ExistsIn(const catalog::CatalogSnapshot& catalog, const std::string& schema,
               const Reference& r) {
   if (r.kind == Reference::Kind::kRelation) return catalog.RelationExists(schema, r.name);
+  if (r.kind == Reference::Kind::kFunction) {
+    return std::ranges::any_of(
+        catalog.FindRoutines(r.name),
+        [&schema](const catalog::RoutinePtr& routine) { return routine->schema == schema; });
+  }
   if (r.kind == Reference::Kind::kCollation)
     return catalog.FindCollation(schema, r.name) != nullptr;
   if (schema == "pg_catalog") return sql::FindType(std::string_view(r.name)) != nullptr;
@@ -52,6 +57,9 @@ SqlStatus PinNamedObjects(Context& c, const std::string& text) {
     note(c.catalog().FindSequence(schema, r->name));
     note(c.catalog().FindType(schema, r->name));
     note(c.catalog().FindCollation(schema, r->name));
+    for (const catalog::RoutinePtr& routine : c.catalog().FindRoutines(r->name)) {
+      if (routine->schema == schema) note(routine);
+    }
   });
   for (const Oid oid : named)
     SQL_RETURN_IF_ERROR(c.Translate(c.store().PinObject(c.catalog(), oid)));
@@ -151,6 +159,26 @@ SqlResult<StoredExpr> StoreExpr(Context& c, const parser::Expr& expr, const RowE
   return out;
 }
 
+SqlResult<std::string> StoreQualifiedExpr(Context& c, const parser::Expr& expr) {
+  std::string text = QualifyNames(c, parser::ExprText(expr, false));
+  SQL_RETURN_IF_ERROR(PinNamedObjects(c, text));
+  return text;
+}
+
+std::vector<std::string*> StoredTextsOf(TableDescriptor* table) {
+  std::vector<std::string*> texts;
+  for (ColumnDescriptor& column : table->columns)
+    texts.insert(texts.end(), {&column.default_sql, &column.generated_sql});
+  for (ConstraintDescriptor& constraint : table->constraints)
+    texts.push_back(&constraint.check_sql);
+  for (catalog::TriggerDescriptor& trigger : table->triggers) texts.push_back(&trigger.when_sql);
+  for (IndexDescriptor& index : table->secondary) {
+    texts.push_back(&index.predicate_sql);
+    for (IndexColumn& key : index.columns) texts.push_back(&key.expression_sql);
+  }
+  return texts;
+}
+
 SqlResult<std::string> StoreDefault(Context& c, const parser::Expr& expr, const std::string& column,
                                     const sql::Type& type) {
   sql::Type base = sql::BaseType(type);
@@ -202,6 +230,12 @@ bool RewriteExpressions(TableDescriptor* table, const std::function<void(Referen
   for (ConstraintDescriptor& constraint : table->constraints) {
     changed |= RewriteText(&constraint.check_sql, visit);
   }
+  // The names `old` and `new` themselves are no columns.
+  const auto visit_condition = [&](Reference* r) {
+    if (r->kind != Reference::Kind::kColumn || (r->name != "old" && r->name != "new")) visit(r);
+  };
+  for (catalog::TriggerDescriptor& trigger : table->triggers)
+    changed |= RewriteText(&trigger.when_sql, visit_condition);
   for (IndexDescriptor& index : table->secondary) {
     changed |= RewriteText(&index.predicate_sql, visit);
     for (IndexColumn& key : index.columns) changed |= RewriteText(&key.expression_sql, visit);

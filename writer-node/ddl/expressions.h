@@ -21,6 +21,11 @@ struct StoredExpr {
 
 // Checks an expression of the statement for its use, and returns it in stored form.
 SqlResult<StoredExpr> StoreExpr(Context& c, const parser::Expr& expr, const RowExprTarget& target);
+// Returns the stored form of an expression that the caller has checked, and whose columns may be
+// qualified.
+SqlResult<std::string> StoreQualifiedExpr(Context& c, const parser::Expr& expr);
+// Returns all stored expressions of a table.
+std::vector<std::string*> StoredTextsOf(TableDescriptor* table);
 // Returns the stored form of a DEFAULT; "" if it is the same as having none.
 SqlResult<std::string> StoreDefault(Context& c, const parser::Expr& expr, const std::string& column,
                                     const sql::Type& type);

@@ -154,8 +154,10 @@ class Rewriter {
       if (scalar && Is(first - 2, Token::Kind::kString)) found.literal = tokens_[first - 2].value;
     } else if (IsSymbol(first - 1, "COLLATE")) {
       found.kind = Reference::Kind::kCollation;
-    } else if (IsSymbol(first - 1, ".") || IsSymbol(last + 1, "(") || IsSymbol(last + 1, ".") ||
-               IsSymbol(last + 1, "=>")) {
+    } else if (IsSymbol(last + 1, "(")) {
+      found.kind = Reference::Kind::kFunction;
+      found.offset = tokens_[first].begin;
+    } else if (IsSymbol(first - 1, ".") || IsSymbol(last + 1, ".") || IsSymbol(last + 1, "=>")) {
       return last;
     }
     Reference changed = found;

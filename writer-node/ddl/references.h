@@ -12,13 +12,14 @@
 namespace borealis::ddl {
 
 struct Reference {
-  enum class Kind { kColumn, kType, kRelation, kCollation };
+  enum class Kind { kColumn, kType, kRelation, kCollation, kFunction };
 
   Kind kind = Kind::kColumn;
   std::string schema;  // empty if the name is unqualified
   std::string name;
   // Of a type: the string constant that is cast to it, if there is one.
   std::optional<std::string> literal;
+  size_t offset = 0;  // of the name in the text
 
   // Returns the schema in which the name is found, when bound as stored expressions are.
   std::string ResolvedSchema() const;

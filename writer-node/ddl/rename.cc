@@ -44,6 +44,9 @@ class Mover {
     return {RefKind::kRelation, RefKind::kType};
   }
   static std::vector<RefKind> KindsOf(const SequenceDescriptor&) { return {RefKind::kRelation}; }
+  static std::vector<RefKind> KindsOf(const catalog::RoutineDescriptor&) {
+    return {RefKind::kFunction};
+  }
   static std::vector<RefKind> KindsOf(const TypeDescriptor&) { return {RefKind::kType}; }
   static std::vector<RefKind> KindsOf(const catalog::CollationDescriptor&) {
     return {RefKind::kCollation};
@@ -80,6 +83,7 @@ SqlStatus RenameSchema(Context& c, const std::string& from, const std::string& t
   SQL_RETURN_IF_ERROR(move_all(c.catalog().sequences()));
   SQL_RETURN_IF_ERROR(move_all(c.catalog().types()));
   SQL_RETURN_IF_ERROR(move_all(c.catalog().collations()));
+  SQL_RETURN_IF_ERROR(move_all(c.catalog().routines()));
   return mover.Finish();
 }
 

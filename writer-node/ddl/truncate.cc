@@ -1,6 +1,7 @@
 // Runs TRUNCATE: each table gets new, empty indexes, and the old ones become garbage.
 #include <algorithm>
 
+#include "writer-node/ddl/code.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/sequences.h"
 #include "writer-node/ddl/tables.h"
@@ -57,10 +58,14 @@ SqlStatus Truncate(Context& c, const parser::TruncateStmt& statement) {
       SQL_RETURN_IF_ERROR(AddToTruncate(c, inbound.child, &tables));
     }
   }
+  for (const TablePtr& table : tables)
+    SQL_RETURN_IF_ERROR(FireTruncateTriggers(c, table->id, /*before=*/true));
   for (const TablePtr& table : tables) {
     SQL_RETURN_IF_ERROR(EmptyTable(c, table->id));
     if (statement.restart_identity) SQL_RETURN_IF_ERROR(RestartOwnedSequences(c, table->id));
   }
+  for (const TablePtr& table : tables)
+    SQL_RETURN_IF_ERROR(FireTruncateTriggers(c, table->id, /*before=*/false));
   return {};
 }
 

@@ -38,6 +38,9 @@ SqlStatus ConstraintError(std::string_view sqlstate, std::string message,
 bool MayShowValues(const ExecState& state, const catalog::TableDescriptor& table) {
   sql::SessionContext* session = state.context.session;
   if (session == nullptr || session->Catalog() == nullptr) return true;
+  if (table.row_security &&
+      session->Catalog()->IsSubjectToPolicies(session->CurrentRoleOid(), table.oid))
+    return false;
   return session->Catalog()
       ->HasPrivilege(session->CurrentRoleOid(), sql::ObjectClass::kRelation, table.oid, 0, 'r',
                      false)

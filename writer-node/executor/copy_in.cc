@@ -1,3 +1,4 @@
+#include "writer-node/executor/before_images.h"
 #include "writer-node/executor/copy.h"
 #include "writer-node/executor/copy_parse.h"
 #include "writer-node/executor/dml.h"
@@ -34,7 +35,12 @@ class CopyInImpl final : public CopyIn {
   }
 
   SqlStatus Begin() {
-    return state_.TxnError(catalog::Catalog::UseTable(&state_.txn(), *insert_.table));
+    SQL_RETURN_IF_ERROR(state_.TxnError(catalog::Catalog::UseTable(&state_.txn(), *insert_.table)));
+    if (plan_->code.runs) {
+      state_.before_images = std::make_shared<BeforeImages>(&state_);
+      state_.before_images->StopWatching();
+    }
+    return EndOnError(inserter_->BeginInserts());
   }
 
   SqlStatus Data(ByteView bytes) override {
@@ -46,6 +52,7 @@ class CopyInImpl final : public CopyIn {
     if (!failed_.ok()) return failed_;
     SQL_RETURN_IF_ERROR(EndOnError(FirstError(parser_.Finish())));
     SQL_RETURN_IF_ERROR(EndOnError(Flush()));
+    SQL_RETURN_IF_ERROR(EndOnError(inserter_->EndInserts()));
     SQL_RETURN_IF_ERROR(EndOnError(StatementChanges::Of(&state_).Finish()));
     return state_.rows_affected;
   }

@@ -1,5 +1,9 @@
 #include "writer-node/executor/dml.h"
 
+#include <algorithm>
+
+#include "writer-node/executor/before_images.h"
+#include "writer-node/executor/code_host.h"
 #include "writer-node/executor/constraint_errors.h"
 
 namespace borealis::executor {
@@ -8,12 +12,46 @@ DmlOp::DmlOp(ExecState* state, const planner::DmlNode& node)
     : state_(state),
       node_(node),
       writer_(state, *node.rules, node.table->id),
+      triggers_(state, node.rules->at(node.table->id)),
       child_(Build(state, *node.child)),
       counts_(MainDmlNode(state->plan) == &node),
       returned_(state) {}
 
+SqlStatus DmlOp::BeginChanges() {
+  const planner::Plan& plan = state_->plan;
+  if (!plan.code.runs) return {};
+  uint32_t events = 0;
+  const auto updates = [&](const planner::Assignments& set) {
+    events |= catalog::kTriggerOnUpdate;
+    for (const auto& [position, expr] : set.columns) triggers_.Assigns(position);
+  };
+  if (node_.kind == planner::NodeKind::kInsert) {
+    const auto& insert = static_cast<const planner::Insert&>(node_);
+    events = catalog::kTriggerOnInsert;
+    if (insert.on_conflict == planner::ConflictAction::kUpdate) updates(insert.conflict_set);
+  } else if (node_.kind == planner::NodeKind::kUpdate) {
+    updates(static_cast<const planner::Update&>(node_).set);
+  } else if (node_.kind == planner::NodeKind::kDelete) {
+    events = catalog::kTriggerOnDelete;
+  } else {
+    for (const planner::MergeWhen& when : static_cast<const planner::Merge&>(node_).whens) {
+      if (when.action == parser::MergeAction::kInsert) events |= catalog::kTriggerOnInsert;
+      if (when.action == parser::MergeAction::kUpdate) updates(when.set);
+      if (when.action == parser::MergeAction::kDelete) events |= catalog::kTriggerOnDelete;
+    }
+  }
+  SQL_RETURN_IF_ERROR(triggers_.Begin(events));
+  const auto runs_statements = [this](catalog::Oid routine) {
+    return state_->context.code->RunsStatements(routine);
+  };
+  row_by_row_ = table().is_view() || triggers_.RunsStatementsBeforeRows() ||
+                std::ranges::any_of(plan.code.volatile_routines, runs_statements);
+  return {};
+}
+
 SqlStatus DmlOp::Open() {
   returned_.Clear();
+  SQL_RETURN_IF_ERROR(BeginChanges());
   SQL_RETURN_IF_ERROR(child_->Open());
   Spool inputs(state_);
   for (Row row;;) {
@@ -21,9 +59,16 @@ SqlStatus DmlOp::Open() {
     if (!more) break;
     SQL_RETURN_IF_ERROR(inputs.Append(row));
   }
+  if (BeforeImages* images = state_->before_images.get()) {
+    if (state_->plan.subplans.empty() && !state_->plan.modifying_ctes) {
+      images->StopHiding();
+    } else {
+      images->HideOwnWrites();
+    }
+  }
   SQL_RETURN_IF_ERROR(Run(inputs));
   inputs.Clear();
-  return {};
+  return triggers_.End();
 }
 
 SqlResult<bool> DmlOp::Next(Row* row) {
@@ -38,6 +83,8 @@ Row DmlOp::OldRow(const Row& input) const {
 }
 
 SqlResult<bool> DmlOp::ChangedByOtherPart(const Bytes& key) const {
+  if (state_->before_images != nullptr)
+    return state_->plan.modifying_ctes && state_->before_images->WrittenByStatement(key);
   SQL_ASSIGN_OR_RETURN(const HeldWrite held, StatementChanges::Of(state_).HeldBack(key));
   return held.exists;
 }
@@ -56,13 +103,30 @@ SqlStatus DmlOp::Assign(const planner::Assignments& set, const Row& input, Row* 
   return {};
 }
 
-SqlStatus DmlOp::Complete(Row* row) {
-  SQL_RETURN_IF_ERROR(writer_.Complete(row));
-  for (const auto& [view, condition] : node_.view_checks) {
-    SQL_ASSIGN_OR_RETURN(const bool shown, state_->Passes(condition, *row));
-    if (!shown) return CheckOptionViolation(*state_, table(), view, *row);
+SqlStatus DmlOp::CheckPolicies(binder::PolicyCheck::Moment moment, const Row& row) {
+  for (const binder::PolicyCheck& check : node_.policy_checks) {
+    if (check.moment != moment) continue;
+    SQL_ASSIGN_OR_RETURN(const bool allowed, state_->Passes(check.condition, row));
+    if (!allowed) return {"42501", check.message};
   }
   return {};
+}
+
+SqlResult<bool> DmlOp::Prepare(const Row& old_row, Row* new_row) {
+  SQL_ASSIGN_OR_RETURN(const bool wanted, triggers_.BeforeRow(old_row, new_row));
+  if (!wanted || new_row->empty()) return wanted;
+
+  // A policy's error comes before that of a constraint, but it may read generated columns.
+  using enum binder::PolicyCheck::Moment;
+  const SqlStatus completed = table().is_view() ? SqlStatus() : writer_.Complete(new_row);
+  if (!completed.ok() && !completed.sqlstate().starts_with("23")) return completed;
+  SQL_RETURN_IF_ERROR(CheckPolicies(old_row.empty() ? kInsert : kUpdate, *new_row));
+  SQL_RETURN_IF_ERROR(completed);
+  for (const auto& [view, condition] : node_.view_checks) {
+    SQL_ASSIGN_OR_RETURN(const bool shown, state_->Passes(condition, *new_row));
+    if (!shown) return CheckOptionViolation(*state_, table(), view, *new_row);
+  }
+  return true;
 }
 
 SqlStatus DmlOp::Return(const Row& row, const Row& input, uint32_t xmax) {

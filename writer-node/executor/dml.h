@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "writer-node/executor/table_writer.h"
+#include "writer-node/executor/triggers.h"
 
 namespace borealis::executor {
 
@@ -28,14 +29,22 @@ class DmlOp : public Operator {
   SqlResult<bool> ChangedByOtherPart(const Bytes& key) const;
   // Computes the assigned columns of `row` from `input`.
   SqlStatus Assign(const planner::Assignments& set, const Row& input, Row* row);
-  // Completes a new row as TableWriter does, and checks that the views it goes through show it.
-  SqlStatus Complete(Row* row);
+  // Fires the statement's BEFORE triggers.
+  SqlStatus BeginChanges();
+  // Fires BEFORE ROW and INSTEAD OF triggers, then completes and checks the new row, if there is
+  // one. Returns false if the row is to be skipped.
+  SqlResult<bool> Prepare(const Row& old_row, Row* new_row);
+  SqlStatus CheckPolicies(binder::PolicyCheck::Moment moment, const Row& row);
   // Counts a changed row, and keeps what RETURNING says of it. `xmax` is that of an upserted row.
   SqlStatus Return(const Row& row, const Row& input, uint32_t xmax = 0);
 
   ExecState* const state_;
   const planner::DmlNode& node_;
   TableWriter writer_;
+  TableTriggers triggers_;
+  // Code of the statement may look at the table, so each row is written before the next is
+  // computed.
+  bool row_by_row_ = false;
 
  private:
   OperatorPtr child_;

@@ -1,5 +1,7 @@
 // The top of an execution: streaming for what only reads, run-to-the-end with its two reasons to
 // run again for what changes or locks rows.
+#include "writer-node/executor/before_images.h"
+#include "writer-node/executor/code_host.h"
 #include "writer-node/executor/dml.h"
 #include "writer-node/executor/point_keys.h"
 #include "writer-node/executor/spool.h"
@@ -64,11 +66,13 @@ struct Execution::Impl {
     if (plan->read_only) {
       state.txn().BeginStatement();
       SQL_RETURN_IF_ERROR(RecordTables());
+      SQL_RETURN_IF_ERROR(PrepareForCode());
       root = Build(&state, *plan->root);
       return root->Open();
     }
     savepoint = state.txn().SetSavepoint();
     SqlStatus status = RunWithTurns();
+    state.before_images = nullptr;
     if (!status.ok()) {
       rows.Clear();
       state.rows_affected = 0;
@@ -79,8 +83,8 @@ struct Execution::Impl {
 
   // Runs until the statement stands on a snapshot that it may answer from.
   SqlStatus RunWithTurns() {
-    // Whether the items of a WITH have written does not show in the statement's answer.
-    const bool answer_tells = !plan->modifying_ctes;
+    // Whether the items of a WITH, or code, have written does not show in the statement's answer.
+    const bool answer_tells = !plan->modifying_ctes && !plan->code.runs;
     // A local start certifies what was read, so FOR KEY SHARE would lose to any update.
     const bool locks_only =
         state.txn().waits() && !plan->read_only && plan->command == planner::CommandKind::kSelect;
@@ -153,6 +157,18 @@ struct Execution::Impl {
     return {};
   }
 
+  // Gets a turn ready to run functions and triggers. It takes back the notices of the turn before.
+  SqlStatus PrepareForCode() {
+    if (!plan->code.runs) return {};
+    CodeHost* code = state.context.code;
+    if (code == nullptr) return sql::FeatureNotSupported("running a function or trigger here");
+    if (notice_mark) code->RetractNotices(*notice_mark);
+    notice_mark = code->NoticeMark();
+    SQL_RETURN_IF_ERROR(code->BeforeCode(*plan));
+    state.before_images = std::make_shared<BeforeImages>(&state);
+    return {};
+  }
+
   SqlStatus RunOnce() {
     rows.Clear();
     root = nullptr;
@@ -170,6 +186,7 @@ struct Execution::Impl {
         if (!locked.ok()) return state.TxnError(locked.status());
       }
     }
+    SQL_RETURN_IF_ERROR(PrepareForCode());
     root = Build(&state, *plan->root);
     SQL_RETURN_IF_ERROR(root->Open());
     Row row;
@@ -181,6 +198,7 @@ struct Execution::Impl {
   }
 
   planner::PlanRef plan;
+  std::optional<uint64_t> notice_mark;
   bool start_local = false;
   bool ask_ahead = false;  // a read whose rows are all in `rows`
   ExecState state;
@@ -200,8 +218,10 @@ SqlResult<std::unique_ptr<Execution>> Execution::Start(planner::PlanRef plan,
 }
 
 SqlResult<bool> Execution::Next(Row* row) {
-  if (impl_->plan->read_only && !impl_->ask_ahead) return impl_->root->Next(row);
-  return impl_->rows.Next(row);
+  if (!impl_->plan->read_only || impl_->ask_ahead) return impl_->rows.Next(row);
+  SqlResult<bool> more = impl_->root->Next(row);
+  if (!more.ok() || !*more) impl_->state.before_images = nullptr;
+  return more;
 }
 
 uint64_t Execution::rows_affected() const {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "writer-node/executor/before_images.h"
 #include "writer-node/executor/dml.h"
 #include "writer-node/executor/insert_rows.h"
 #include "writer-node/executor/spilling_sets.h"
@@ -14,8 +15,24 @@ class InsertOp final : public DmlOp, public RowInserter {
   InsertOp(ExecState* state, const planner::Insert& node)
       : DmlOp(state, node), insert_(node), written_keys_(*state) {}
 
-  // The error is that of the first row that has one, as if they were inserted one by one.
+  SqlStatus BeginInserts() override { return BeginChanges(); }
+  SqlStatus EndInserts() override { return triggers_.End(); }
+
   SqlStatus InsertBatch(std::span<const Row> inputs) override {
+    if (!row_by_row_) return InsertTogether(inputs);
+    for (size_t i = 0; i < inputs.size(); ++i) {
+      SqlStatus status = InsertTogether(inputs.subspan(i, 1));
+      failed_at_ = i;
+      SQL_RETURN_IF_ERROR(std::move(status));
+    }
+    return {};
+  }
+
+  size_t failed_at() const override { return failed_at_; }
+
+ private:
+  // The error is that of the first row that has one, as if they were inserted one by one.
+  SqlStatus InsertTogether(std::span<const Row> inputs) {
     std::vector<RowChange> changes;
     std::vector<size_t> sources;  // positions in `inputs`, parallel to `changes`
     SqlStatus invalid;
@@ -30,36 +47,38 @@ class InsertOp final : public DmlOp, public RowInserter {
       sources.push_back(failed_at_);
     }
     if (state_->txn().failure() != txn::FailureKind::kNone && !invalid.ok()) return invalid;
-    if (SqlStatus written = writer_.Apply(changes); !written.ok()) {
+    if (SqlStatus written = table().is_view() ? SqlStatus() : writer_.Apply(changes);
+        !written.ok()) {
       failed_at_ = sources[std::min(writer_.failed_at(), sources.size() - 1)];
       return written;
     }
     SQL_RETURN_IF_ERROR(invalid);
     for (size_t i = 0; i < changes.size(); ++i) {
+      SQL_RETURN_IF_ERROR(triggers_.AfterRow({}, changes[i].after));
       SQL_RETURN_IF_ERROR(Return(changes[i].after, inputs[sources[i]]));
     }
     return {};
   }
 
-  size_t failed_at() const override { return failed_at_; }
-
- private:
   SqlStatus Run(const Spool& inputs) override {
-    if (node_.reads_between_writes) StatementChanges::Of(state_).HoldBackWrites();
+    if (node_.reads_between_writes && state_->before_images == nullptr)
+      StatementChanges::Of(state_).HoldBackWrites();
     const bool resolves = insert_.on_conflict != planner::ConflictAction::kError;
-    return inputs.ForEachBatch(kWriteBatchRows, [&](const std::vector<Row>& batch) {
-      return resolves ? ResolveBatch(batch) : InsertBatch(batch);
-    });
+    return inputs.ForEachBatch(row_by_row_ ? 1 : kWriteBatchRows,
+                               [&](const std::vector<Row>& batch) {
+                                 return resolves ? ResolveBatch(batch) : InsertBatch(batch);
+                               });
   }
 
-  // Returns an empty row if the filter rejects it.
+  // Returns an empty row if the filter or a trigger rejects it.
   SqlResult<Row> NewRow(const Row& input) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     Row row(table().columns.size());
     SQL_RETURN_IF_ERROR(Assign(insert_.set, input, &row));
     SQL_ASSIGN_OR_RETURN(const bool wanted, state_->Passes(insert_.filter, row));
     if (!wanted) return Row();
-    SQL_RETURN_IF_ERROR(Complete(&row));
+    SQL_ASSIGN_OR_RETURN(const bool kept, Prepare({}, &row));
+    if (!kept) return Row();
     return row;
   }
 
@@ -70,7 +89,7 @@ class InsertOp final : public DmlOp, public RowInserter {
     std::vector<UniqueKey> all_keys;
     for (const Row& input : inputs) {
       SQL_ASSIGN_OR_RETURN(rows.emplace_back(), NewRow(input));
-      if (inputs.size() == 1) break;
+      if (inputs.size() == 1 || rows.back().empty()) continue;
       SQL_ASSIGN_OR_RETURN(const auto keys, writer_.UniqueKeysOf(rows.back()));
       all_keys.insert(all_keys.end(), keys.begin(), keys.end());
     }
@@ -78,7 +97,7 @@ class InsertOp final : public DmlOp, public RowInserter {
     SQL_RETURN_IF_ERROR(Fetch(all_keys, /*all=*/false));
     for (size_t i = 0; i < rows.size(); ++i) {
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_RETURN_IF_ERROR(InsertOrResolve(std::move(rows[i]), inputs[i]));
+      if (!rows[i].empty()) SQL_RETURN_IF_ERROR(InsertOrResolve(std::move(rows[i]), inputs[i]));
     }
     return {};
   }
@@ -171,16 +190,24 @@ class InsertOp final : public DmlOp, public RowInserter {
   SqlStatus UpdateExisting(Row existing, const Row& proposed, const Row& input) {
     Row both = existing;
     both.insert(both.end(), proposed.begin(), proposed.end());
+    // First, so that the statement's own condition never sees a row that the policies hide.
+    SQL_RETURN_IF_ERROR(CheckPolicies(binder::PolicyCheck::Moment::kConflict, existing));
+    const uint64_t read_at = state_->before_images != nullptr ? state_->before_images->clock() : 0;
     SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(insert_.conflict_where, both));
     if (!passes) return {};
     Row updated = existing;
     SQL_RETURN_IF_ERROR(Assign(insert_.conflict_set, both, &updated));
-    SQL_RETURN_IF_ERROR(Complete(&updated));
+    SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(existing, &updated));
+    if (!kept) return {};
+    if (row_by_row_)
+      SQL_RETURN_IF_ERROR(CheckNotChangedByCode(
+          *state_, writer_.codec().PrimaryKey(existing.data()), read_at, /*deletes=*/false));
     return Write({std::move(existing), std::move(updated)}, input, false);
   }
 
   SqlStatus Write(const RowChange& change, const Row& input, bool known_free) {
     SQL_RETURN_IF_ERROR(writer_.Apply({&change, 1}, known_free));
+    SQL_RETURN_IF_ERROR(triggers_.AfterRow(change.before, change.after));
     for (const Row* row : {&change.before, &change.after}) {
       if (row->empty()) continue;
       SQL_ASSIGN_OR_RETURN(const auto outdated, writer_.UniqueKeysOf(*row));

@@ -12,6 +12,9 @@ namespace borealis::executor {
 class RowInserter {
  public:
   virtual ~RowInserter() = default;
+  // Fire the statement's BEFORE triggers, and queue its AFTER triggers.
+  virtual SqlStatus BeginInserts() = 0;
+  virtual SqlStatus EndInserts() = 0;
   // Inserts a row for each of the inputs, which stand for rows of the insert's child.
   virtual SqlStatus InsertBatch(std::span<const Row> inputs) = 0;
   // Returns the position of the input that InsertBatch() failed at.

@@ -1,9 +1,11 @@
 // Carries out ON DELETE and ON UPDATE for the keys that a statement took from a referenced table.
 #include <algorithm>
 
+#include "writer-node/executor/before_images.h"
 #include "writer-node/executor/foreign_key.h"
 #include "writer-node/executor/pending_checks.h"
 #include "writer-node/executor/table_writer.h"
+#include "writer-node/executor/triggers.h"
 
 namespace borealis::executor {
 namespace {
@@ -81,6 +83,13 @@ class ReferentialAction {
                            rule_.constraint->name + "\""};
     }
     TableWriter writer(state_, *events_.all_rules, rule_.child->id, depth);
+    const binder::TableRules& rules = events_.all_rules->at(rule_.child->id);
+    TableTriggers triggers(state_, rules);
+    for (const ColumnId column : rule_.constraint->columns)
+      triggers.Assigns(static_cast<size_t>(rule_.child->ColumnPosition(column)));
+    SQL_RETURN_IF_ERROR(
+        triggers.Begin(deletes ? catalog::kTriggerOnDelete : catalog::kTriggerOnUpdate));
+
     ChangeList changes(state_);
     std::vector<Row> new_keys;
     const auto collect = [&](size_t key, const Row& child) -> SqlResult<bool> {
@@ -89,7 +98,7 @@ class ReferentialAction {
         change.after = child;
         SQL_RETURN_IF_ERROR(
             SetReference(action, updated ? &new_keys[key] : nullptr, &change.after));
-        SQL_RETURN_IF_ERROR(writer.Complete(&change.after));
+        if (rules.triggers.empty()) SQL_RETURN_IF_ERROR(writer.Complete(&change.after));
       }
       SQL_RETURN_IF_ERROR(changes.Append(std::move(change)));
       return true;
@@ -98,7 +107,31 @@ class ReferentialAction {
       new_keys = CutOffNewKeys(&batch);
       return key_.ForEachChild(ForeignKey::Side::kParent, batch, true, collect);
     }));
-    return writer.ApplyAll(changes);
+    return rules.triggers.empty() ? writer.ApplyAll(changes)
+                                  : ApplyWithTriggers(changes, &writer, &triggers);
+  }
+
+  SqlStatus ApplyWithTriggers(const ChangeList& changes, TableWriter* writer,
+                              TableTriggers* triggers) const {
+    const uint64_t read_at = state_->before_images->clock();
+    const bool row_by_row = triggers->RunsStatementsBeforeRows();
+    ChangeList kept(state_);
+    SQL_RETURN_IF_ERROR(changes.ForEachBatch([&](std::span<const RowChange> batch) -> SqlStatus {
+      for (RowChange change : batch) {
+        SQL_ASSIGN_OR_RETURN(const bool wanted, triggers->BeforeRow(change.before, &change.after));
+        if (!wanted) continue;
+        if (!change.after.empty()) SQL_RETURN_IF_ERROR(writer->Complete(&change.after));
+        SQL_RETURN_IF_ERROR(CheckNotChangedByCode(*state_,
+                                                  writer->codec().PrimaryKey(change.before.data()),
+                                                  read_at, change.after.empty()));
+        SQL_RETURN_IF_ERROR(triggers->AfterRow(change.before, change.after));
+        SQL_RETURN_IF_ERROR(row_by_row ? writer->Apply({&change, 1})
+                                       : kept.Append(std::move(change)));
+      }
+      return {};
+    }));
+    SQL_RETURN_IF_ERROR(writer->ApplyAll(kept));
+    return triggers->End();
   }
 
   SqlStatus SetReference(ForeignKeyAction action, const Row* new_key, Row* child) const {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "writer-node/executor/before_images.h"
+
 namespace borealis::executor {
 
 namespace {
@@ -51,6 +53,7 @@ SqlResult<std::vector<std::optional<Bytes>>> RowReader::Fetch(
   if (row_keys.empty()) return std::vector<std::optional<Bytes>>();
   auto rows = state_->txn().MultiGet(row_keys);
   if (!rows.ok()) return state_->TxnError(rows.status());
+  if (state_->before_images != nullptr) state_->before_images->Restore(row_keys, &*rows);
   return std::move(*rows);
 }
 
@@ -59,6 +62,7 @@ SqlResult<std::vector<std::optional<Bytes>>> RowReader::FetchSome(std::span<cons
   if (row_keys.empty()) return std::vector<std::optional<Bytes>>();
   auto rows = state_->txn().GetSome(row_keys, record);
   if (!rows.ok()) return state_->TxnError(rows.status());
+  if (state_->before_images != nullptr) state_->before_images->Restore(row_keys, &*rows);
   return std::move(*rows);
 }
 
@@ -155,6 +159,7 @@ SqlStatus RangeWalker::Look(std::vector<txn::KeyValue>* found) {
   spec_.bytes_max = several ? page_rows_ * kBytesForRow : 0;
   auto page = reader_->state()->txn().Scan(spec_, txn::ReadRecord::kByCaller);
   if (!page.ok()) return reader_->state()->TxnError(page.status());
+  if (const auto& images = reader_->state()->before_images) images->Restore(spec_, &*page);
   more_ = page->more;
   if (more_) (spec_.reverse ? spec_.end : spec_.start) = page->resume;
   const size_t met = page->rows.size();

@@ -1,8 +1,11 @@
 #include "writer-node/executor/statement_changes.h"
 
+#include "writer-node/executor/before_images.h"
+#include "writer-node/executor/code_host.h"
 #include "writer-node/executor/deferrable_unique.h"
 #include "writer-node/executor/foreign_key.h"
 #include "writer-node/executor/pending_checks.h"
+#include "writer-node/executor/triggers.h"
 
 namespace borealis::executor {
 namespace {
@@ -23,6 +26,7 @@ StatementChanges& StatementChanges::Of(ExecState* state) {
 SqlStatus StatementChanges::Write(const Bytes& key, std::optional<Bytes> value,
                                   txn::AccessKind kind) {
   if (!hold_back_) {
+    SQL_RETURN_IF_ERROR(BeforeImages::BeforeWrite(state_, key));
     txn::Txn& txn = state_->txn();
     return state_->TxnError(value ? txn.Put(key, *value, kind) : txn.Delete(key, kind));
   }
@@ -72,7 +76,12 @@ ChangeEvents* StatementChanges::AddEvents(const binder::RuleSet& all_rules, Tabl
 
 SqlStatus StatementChanges::Finish() {
   SQL_RETURN_IF_ERROR(WriteHeldBack());
+  if (state_->before_images != nullptr) state_->before_images->StopHiding();
   for (; !queue_.empty(); queue_.pop_front()) SQL_RETURN_IF_ERROR(Handle(&queue_.front()));
+  if (state_->before_images != nullptr) state_->before_images->StopWatching();
+  if (triggers != nullptr) SQL_RETURN_IF_ERROR(triggers->FireAll());
+  // A deferred trigger may still mend what a deferred constraint would reject.
+  if (state_->plan.code.runs && state_->context.code->deferred_triggers != nullptr) return {};
   // The commit follows at once. Checked here, an error that follows from a snapshot at the local
   // version is confirmed like any other of the statement.
   return state_->context.auto_commit ? RunPendingChecks(state_, /*all=*/true) : SqlStatus();

@@ -40,13 +40,15 @@ struct ChangeEvents {
   std::vector<ValueList> unique;      // new keys of deferrable indexes, parallel to rules->indexes
 };
 
+class TriggerQueue;
+
 class StatementChanges {
  public:
   // Returns the changes of the execution's current turn.
   static StatementChanges& Of(ExecState* state);
   explicit StatementChanges(ExecState* state)
       : state_(state),
-        hold_back_(state->plan.modifying_ctes),
+        hold_back_(state->plan.modifying_ctes && !state->plan.code.runs),
         held_back_(state->context.space, state->work_memory()) {}
 
   // Keeps all further writes from the transaction until Finish(), so that scans and sub-selects see
@@ -62,6 +64,9 @@ class StatementChanges {
   // Applies the writes that were held back, runs referential actions, and checks or defers
   // constraints.
   SqlStatus Finish();
+
+  // Null until a trigger has fired or was queued.
+  std::shared_ptr<TriggerQueue> triggers;
 
  private:
   SqlStatus WriteHeldBack();

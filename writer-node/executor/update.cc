@@ -18,6 +18,7 @@ class ChangingOp : public DmlOp {
 
   // Returns whether the statement has not changed this row before, and notes it as changed.
   SqlResult<bool> IsFirstChange(const Row& row, KeySet* changed) {
+    if (table().is_view()) return true;
     const Bytes key = writer_.codec().PrimaryKey(row.data());
     SQL_ASSIGN_OR_RETURN(const bool by_other, ChangedByOtherPart(key));
     if (by_other) return false;
@@ -25,6 +26,12 @@ class ChangingOp : public DmlOp {
   }
 
  private:
+  SqlStatus CheckUnchanged(const RowChange& change) const {
+    if (change.before.empty()) return {};
+    return CheckNotChangedByCode(*state_, writer_.codec().PrimaryKey(change.before.data()), 0,
+                                 change.after.empty());
+  }
+
   SqlStatus Run(const Spool& inputs) final {
     ChangeList changes(state_);
     KeySet changed(*state_);
@@ -34,8 +41,25 @@ class ChangingOp : public DmlOp {
       SQL_ASSIGN_OR_RETURN(const Row* input, reader.At(i));
       SQL_ASSIGN_OR_RETURN(RowChange change, ChangeOf(*input, &changed));
       if (change.before.empty() && change.after.empty()) continue;
+      SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(change.before, &change.after));
+      if (!kept) continue;
+      if (row_by_row_ && !table().is_view()) {
+        SQL_RETURN_IF_ERROR(CheckUnchanged(change));
+        SQL_RETURN_IF_ERROR(writer_.Apply({&change, 1}));
+      }
+      SQL_RETURN_IF_ERROR(triggers_.AfterRow(change.before, change.after));
       SQL_RETURN_IF_ERROR(Return(change.after.empty() ? change.before : change.after, *input));
+      if (row_by_row_) continue;
       SQL_RETURN_IF_ERROR(changes.Append(std::move(change)));
+    }
+    if (row_by_row_) return {};
+    // A BEFORE STATEMENT trigger may have changed some of the rows.
+    if (state_->plan.code.runs) {
+      SQL_RETURN_IF_ERROR(
+          changes.ForEachBatch([this](std::span<const RowChange> batch) -> SqlStatus {
+            for (const RowChange& change : batch) SQL_RETURN_IF_ERROR(CheckUnchanged(change));
+            return {};
+          }));
     }
     return writer_.ApplyAll(changes);
   }
@@ -55,7 +79,6 @@ class UpdateOrDeleteOp final : public ChangingOp {
     if (set_ != nullptr) {
       change.after = change.before;
       SQL_RETURN_IF_ERROR(Assign(*set_, input, &change.after));
-      SQL_RETURN_IF_ERROR(Complete(&change.after));
     }
     return change;
   }
@@ -82,11 +105,14 @@ class MergeOp final : public ChangingOp {
         return SqlStatus("21000", "MERGE command cannot affect row a second time")
             .WithHint("Ensure that not more than one source row matches any one target row.");
       }
+      using enum binder::PolicyCheck::Moment;
+      SQL_RETURN_IF_ERROR(
+          CheckPolicies(when->action == parser::MergeAction::kDelete ? kMergeDelete : kMergeUpdate,
+                        change.before));
     }
     if (when->action != parser::MergeAction::kDelete) {
       change.after = matched ? change.before : Row(table().columns.size());
       SQL_RETURN_IF_ERROR(Assign(when->set, input, &change.after));
-      SQL_RETURN_IF_ERROR(Complete(&change.after));
     }
     return change;
   }

@@ -5,6 +5,7 @@
 
 // Last: it includes PostgreSQL's headers.
 #include "writer-node/parser/convert_access.h"
+#include "writer-node/parser/convert_code.h"
 
 namespace borealis::parser {
 namespace {
@@ -107,8 +108,11 @@ TargetKind ToTargetKind(::ObjectType type, std::string_view command) {
       {OBJECT_COLLATION, TargetKind::kCollation},
       {OBJECT_EXTENSION, TargetKind::kExtension},
       {OBJECT_FUNCTION, TargetKind::kFunction},
-      {OBJECT_PROCEDURE, TargetKind::kFunction},
-      {OBJECT_ROUTINE, TargetKind::kFunction}};
+      {OBJECT_PROCEDURE, TargetKind::kProcedure},
+      {OBJECT_ROUTINE, TargetKind::kRoutine},
+      {OBJECT_AGGREGATE, TargetKind::kAggregate},
+      {OBJECT_TRIGGER, TargetKind::kTrigger},
+      {OBJECT_POLICY, TargetKind::kPolicy}};
   for (const auto& [theirs, ours] : kKinds) {
     if (theirs == type) return ours;
   }
@@ -120,7 +124,8 @@ QualifiedName ToObjectName(const void* node, std::string_view command) {
   if (Tag(node) == T_String) return {Text(As<::String>(node)->sval)};
   if (Tag(node) == T_List) return ConvertName(As<::List>(node));
   if (Tag(node) == T_TypeName) return ConvertName(As<::TypeName>(node)->names);
-  if (Tag(node) != T_RangeVar) Unsupported(std::string(command) + " a function");
+  if (Tag(node) == T_ObjectWithArgs) return ConvertName(As<::ObjectWithArgs>(node)->objname);
+  if (Tag(node) != T_RangeVar) Unsupported(std::string(command) + " this kind of object");
   const auto* relation = As<::RangeVar>(node);
   QualifiedName name;
   for (const char* part : {relation->catalogname, relation->schemaname, relation->relname}) {
@@ -139,7 +144,9 @@ ObjectRef ToObjectRef(::ObjectType type, const ::Node* node, std::string_view co
     return out;
   }
   out.name = ToObjectName(node, command);
-  if (out.kind == TargetKind::kColumn || out.kind == TargetKind::kConstraint) {
+  out.signature = ConvertSignature(node);
+  if (out.kind == TargetKind::kColumn || out.kind == TargetKind::kConstraint ||
+      out.kind == TargetKind::kTrigger || out.kind == TargetKind::kPolicy) {
     if (out.name.size() < 2) Fail("42601", "column name must be qualified");
     out.member = std::move(out.name.back());
     out.name.pop_back();
@@ -167,6 +174,7 @@ StatementPtr ToGrant(const ::GrantStmt* node) {
   out->all_in_schema = node->targtype == ACL_TARGET_ALL_IN_SCHEMA;
   ForEach<::Node>(node->objects, [&](const ::Node* object) {
     out->objects.push_back(ToObjectName(object, "GRANT or REVOKE on"));
+    out->signatures.push_back(ConvertSignature(object));
   });
   if (node->grantor != nullptr) out->grantor = ToRoleRef(node->grantor);
   return out;
@@ -272,6 +280,14 @@ StatementPtr ToRoleStatement(const ::Node* node) {
 }
 
 }  // namespace
+
+ObjectRef ConvertObjectRef(::ObjectType type, const ::Node* node, std::string_view command) {
+  return ToObjectRef(type, node, command);
+}
+
+std::vector<RoleRef> ConvertRoleRefs(const ::List* list) {
+  return ToRoleRefs(list);
+}
 
 StatementPtr ConvertAccessStatement(const ::Node* node) {
   switch (Tag(node)) {

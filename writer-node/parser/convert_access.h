@@ -10,5 +10,8 @@ namespace borealis::parser {
 // Returns null for a statement of another family.
 StatementPtr ConvertAccessStatement(const ::Node* node);
 void ConvertSetInto(const ::VariableSetStmt* node, SetStmt* out);
+// `command` names the statement in an error.
+ObjectRef ConvertObjectRef(::ObjectType type, const ::Node* node, std::string_view command);
+std::vector<RoleRef> ConvertRoleRefs(const ::List* list);
 
 }  // namespace borealis::parser

@@ -45,6 +45,7 @@ RelationName NameOfObject(const ::Node* node) {
 struct PlainAction {
   ::AlterTableType subtype;
   AlterAction action;
+  int number = 0;
 };
 
 // The commands that have no argument but a name.
@@ -61,25 +62,23 @@ constexpr PlainAction kPlainActions[] = {
     {AT_ClusterOn, AlterAction::kCluster},
     {AT_DropCluster, AlterAction::kCluster},
     {AT_DropOids, AlterAction::kAlreadySo},
-    {AT_DisableRowSecurity, AlterAction::kAlreadySo},
-    {AT_NoForceRowSecurity, AlterAction::kAlreadySo},
-    {AT_EnableTrigAll, AlterAction::kAlreadySo},
-    {AT_EnableTrigUser, AlterAction::kAlreadySo},
+    {AT_DisableRowSecurity, AlterAction::kRowSecurity},
+    {AT_EnableRowSecurity, AlterAction::kRowSecurity, 1},
+    {AT_NoForceRowSecurity, AlterAction::kForceRowSecurity},
+    {AT_ForceRowSecurity, AlterAction::kForceRowSecurity, 1},
+    // The number is pg_trigger.tgenabled.
+    {AT_EnableTrig, AlterAction::kTriggerState, 'O'},
+    {AT_EnableTrigAll, AlterAction::kTriggerState, 'O'},
+    {AT_EnableTrigUser, AlterAction::kTriggerState, 'O'},
+    {AT_EnableAlwaysTrig, AlterAction::kTriggerState, 'A'},
+    {AT_EnableReplicaTrig, AlterAction::kTriggerState, 'R'},
+    {AT_DisableTrig, AlterAction::kTriggerState, 'D'},
+    {AT_DisableTrigAll, AlterAction::kTriggerState, 'D'},
+    {AT_DisableTrigUser, AlterAction::kTriggerState, 'D'},
 };
 
 const char* UnsupportedCommandName(::AlterTableType subtype) {
   switch (subtype) {
-    case AT_EnableTrig:
-    case AT_EnableAlwaysTrig:
-    case AT_EnableReplicaTrig:
-      return "ENABLE TRIGGER";
-    case AT_DisableTrig:
-    case AT_DisableTrigAll:
-    case AT_DisableTrigUser:
-      return "DISABLE TRIGGER";
-    case AT_EnableRowSecurity:
-    case AT_ForceRowSecurity:
-      return "row-level security";
     case AT_AddInherit:
     case AT_DropInherit:
       return "table inheritance";
@@ -198,6 +197,8 @@ AlterCommand Converter::ConvertAlterCommand(const ::AlterTableCmd* node) {
   for (const PlainAction& plain : kPlainActions) {
     if (plain.subtype != node->subtype) continue;
     out.action = plain.action;
+    out.number = plain.number;
+    out.cascade |= node->subtype == AT_DisableTrigAll;
     return out;
   }
   if (ConvertColumnCommand(*this, node, &out)) return out;

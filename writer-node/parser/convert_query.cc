@@ -2,6 +2,7 @@
 #include <span>
 #include <utility>
 
+#include "writer-node/parser/convert_code.h"
 #include "writer-node/parser/convert_expr.h"
 
 namespace borealis::parser {
@@ -322,6 +323,7 @@ StatementPtr Converter::Convert(const ::Node* node) {
     select_into = first->intoClause;
   }
   if (StatementPtr dml = ConvertDml(node)) return dml;
+  if (StatementPtr code = ConvertCodeStatement(*this, node)) return code;
   if (StatementPtr ddl = ConvertDdl(node)) return ddl;
   return ConvertUtility(node);
 }

@@ -256,8 +256,6 @@ StatementPtr ConvertSchemaStatement(Converter& converter, const ::Node* node) {
       return ConvertCollation(As<::DefineStmt>(node));
     case T_ReindexStmt:
       return ConvertReindex(As<::ReindexStmt>(node));
-    case T_CreateExtensionStmt:
-      Unsupported("extension \"" + Text(As<::CreateExtensionStmt>(node)->extname) + "\"");
     default:
       return nullptr;
   }

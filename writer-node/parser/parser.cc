@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 // Last: it includes PostgreSQL's headers.
-#include "writer-node/parser/convert.h"
+#include "writer-node/parser/convert_code.h"
 
 namespace borealis::parser {
 namespace {
@@ -122,6 +122,7 @@ ParsedStatement ConvertRaw(const ::RawStmt* raw, std::string_view text) {
   }
   out.text = part;
   out.statement = Converter().Convert(raw->stmt);
+  AttachSourceText(part, out.statement.get());
   return out;
 }
 

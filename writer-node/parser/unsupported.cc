@@ -86,19 +86,16 @@ struct Name {
 };
 
 constexpr Name kNames[] = {
-    {T_CreateFunctionStmt, "CREATE FUNCTION"},
-    {T_AlterFunctionStmt, "ALTER FUNCTION"},
-    {T_DoStmt, "DO"},
-    {T_CallStmt, "CALL"},
+
     {T_CreatedbStmt, "CREATE DATABASE"},
     {T_DropdbStmt, "DROP DATABASE"},
     {T_AlterDatabaseStmt, "ALTER DATABASE"},
     {T_AlterDatabaseSetStmt, "ALTER DATABASE ... SET"},
     {T_AlterRoleSetStmt, "ALTER ROLE ... SET"},
-    {T_CreateTrigStmt, "CREATE TRIGGER"},
+
     {T_CreateEventTrigStmt, "CREATE EVENT TRIGGER"},
     {T_CreatePLangStmt, "CREATE LANGUAGE"},
-    {T_AlterExtensionStmt, "ALTER EXTENSION"},
+
     {T_CreateRangeStmt, "CREATE TYPE ... AS RANGE"},
     {T_AlterTypeStmt, "ALTER TYPE"},
     {T_RuleStmt, "CREATE RULE"},
@@ -132,8 +129,7 @@ constexpr Name kNames[] = {
     {T_CreateForeignTableStmt, "CREATE FOREIGN TABLE"},
     {T_CreateUserMappingStmt, "CREATE USER MAPPING"},
     {T_ImportForeignSchemaStmt, "IMPORT FOREIGN SCHEMA"},
-    {T_CreatePolicyStmt, "CREATE POLICY"},
-    {T_AlterPolicyStmt, "ALTER POLICY"},
+
     {T_CreatePublicationStmt, "CREATE PUBLICATION"},
     {T_AlterPublicationStmt, "ALTER PUBLICATION"},
     {T_CreateSubscriptionStmt, "CREATE SUBSCRIPTION"},

@@ -166,7 +166,7 @@ template <typename Scan>
 PlanPtr FinishScan(Planner& planner, const binder::From& from, std::unique_ptr<Scan> scan,
                    const std::vector<Conjunct*>& filter) {
   planner.FillAccess(from, scan.get(), scan.get());
-  scan->filter = planner.AndOf(filter, IdsOf(from.columns));
+  scan->filter = planner.ScanFilter(from, filter);
   return scan;
 }
 
@@ -338,6 +338,19 @@ Rel Planner::PlanTable(const binder::From& from, std::vector<Conjunct*> conjunct
   rel.node->rows = std::max(1.0, std::min(choice.rows, passing));
   rel.node->cost = std::max(1.0, choice.cost);
   return rel;
+}
+
+ExprPtr Planner::ScanFilter(const binder::From& from, const std::vector<Conjunct*>& conjuncts) {
+  const std::vector<int> ids = IdsOf(from.columns);
+  ExprPtr filter = AndOf(conjuncts, ids);
+  if (from.policy == nullptr) return filter;
+  // AND goes on after NULL, and the query's conditions must not see a row that a policy hides.
+  std::vector<ExprPtr> parts;
+  parts.push_back(
+      sql::MakeUnary(sql::ExprKind::kBooleanTest, Lower(*from.policy, ids), {sql::oid::kBool}));
+  parts[0]->test = sql::BooleanTest::kTrue;
+  if (filter != nullptr) parts.push_back(std::move(filter));
+  return sql::MakeAnd(std::move(parts));
 }
 
 }  // namespace borealis::planner

@@ -103,6 +103,10 @@ PlanPtr PlanModify(Planner& planner, const binder::BoundModify& modify) {
   for (const auto& [view, condition] : modify.view_checks) {
     node->view_checks.emplace_back(view, planner.Lower(*condition, IdsOf(modify.new_columns)));
   }
+  for (const binder::PolicyCheck& check : modify.policy_checks) {
+    node->policy_checks.push_back({check.moment, check.message,
+                                   planner.Lower(*check.condition, IdsOf(modify.policy_columns))});
+  }
   const bool deletes = modify.kind == binder::ModifyKind::kDelete;
   std::vector<int> ids =
       JoinedIds(IdsOf(deletes ? modify.old_columns : modify.new_columns), source.ids);

@@ -133,7 +133,7 @@ Rel JoinByLookup(Planner& planner, Rel left, const JoinLeaf& leaf,
   };
   planner.FillAccess(*leaf.table(), join.get(), join.get());
   const std::vector<int> ids = IdsOf(leaf.table()->columns);
-  join->filter = planner.AndOf(remaining(leaf.own), ids);
+  join->filter = planner.ScanFilter(*leaf.table(), remaining(leaf.own));
   const std::vector<OutputColumn> columns = std::move(join->columns);
   return FinishJoin(planner, std::move(join), leaf.kind, std::move(left), columns, ids,
                     remaining(on));

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "writer-node/binder/bound_dml.h"
 #include "writer-node/planner/plan_node.h"
 
 namespace borealis::binder {
@@ -36,6 +37,7 @@ struct DmlNode : UnaryNode {
   std::vector<ExprPtr> returning;  // empty: none (columns is empty then)
   // WITH CHECK OPTION: the name of a view, and its condition over the new row.
   std::vector<std::pair<std::string, ExprPtr>> view_checks;
+  std::vector<binder::PolicyCheck> policy_checks;  // over a row of the table
   bool returns_xmax = false;
   // Sub-selects run between the writes, which must be held back for them not to be seen.
   bool reads_between_writes = false;

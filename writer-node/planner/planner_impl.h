@@ -109,6 +109,8 @@ class Planner {
   Rel AddFilter(Rel rel, const std::vector<Conjunct*>& conjuncts);
   void AddConjuncts(const sql::Expr& expr, std::vector<Conjunct>* out);
   ExprPtr AndOf(const std::vector<Conjunct*>& conjuncts, const std::vector<int>& ids);
+  // The same over the row of a table, after the condition of its policies.
+  ExprPtr ScanFilter(const binder::From& from, const std::vector<Conjunct*>& conjuncts);
 
   // query.cc
   Rel PlanQuery(const binder::Query& query, bool trim);

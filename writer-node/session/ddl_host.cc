@@ -5,6 +5,7 @@
 
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/cluster_view.h"
+#include "writer-node/session/code/code_session.h"
 
 namespace borealis::session {
 
@@ -16,6 +17,10 @@ binder::BindOptions DdlHost::BindOptionsFor(const catalog::SnapshotPtr& catalog,
 void DdlHost::BeginTurn(bool again) {
   again_ = again;
   if (!again) notices_.clear();
+}
+
+ddl::CodeServices* DdlHost::code() {
+  return static_cast<CodeSession*>(context_.block().FindHooks(typeid(CodeSession)));
 }
 
 void DdlHost::Notice(std::string sqlstate, std::string message, std::string detail) {

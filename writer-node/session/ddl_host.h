@@ -23,6 +23,7 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
   txn::Txn* txn() override { return context_.txn(); }
   catalog::Catalog* catalog() override { return context_.services().catalog; }
   sql::SessionContext* functions() override { return &context_.functions(); }
+  ddl::CodeServices* code() override;
   sql::SqlResult<catalog::SnapshotPtr> ExactCatalog() override { return context_.ExactCatalog(); }
   binder::BindOptions BindOptionsFor(const catalog::SnapshotPtr& catalog,
                                      std::string_view text) override;

@@ -3,6 +3,7 @@
 
 #include "common/pki/certificate.h"
 #include "writer-node/pgwire/scram.h"
+#include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
 
@@ -72,6 +73,12 @@ bool Session::Login() {
   connection_.set_logged_in();
   // Before any notice: until this has come, clients take nothing but errors and questions.
   connection_.out().AuthenticationOk();
+  // Before the client's own settings, which must not influence it.
+  const std::string* application = FindParameter(packet, "application_name");
+  const bool named = application != nullptr && pgwire::ValidUtf8(*application);
+  if (const SqlStatus status = code_->CheckLogin(*snapshot, *role, named ? *application : "");
+      !status.ok())
+    return Refuse(status);
   if (const SqlStatus status = ApplyFirstSettings(*snapshot, *role, packet); !status.ok()) {
     return Refuse(status);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "writer-node/binder/binder.h"
+#include "writer-node/parser/ast_code.h"
 #include "writer-node/planner/planner.h"
 #include "writer-node/session/long_text.h"
 
@@ -91,6 +92,8 @@ QueryPtr MakeQuery(const SharedText& text, std::shared_ptr<const parser::Stateme
     const auto& create = static_cast<const parser::CreateTableAsStmt&>(*query->statement);
     if (!create.materialized) inner = {query->statement, create.query.get()};
   }
+  if (query->statement->kind == parser::StatementKind::kCall)
+    inner = static_cast<const parser::CallStmt&>(*query->statement).select;
   if (inner != nullptr && IsPlanned(*inner)) query->inner = MakeQuery(text, inner, given_types);
   return query;
 }
@@ -129,6 +132,11 @@ bool PlanStands(const planner::Plan& plan, const catalog::CatalogSnapshot& catal
   const auto same_name = [&](const planner::NameDependency& name) {
     return binder::FindNamedObject(catalog, plan.search_path, name.type, name.text) == name.oid;
   };
+  if (plan.code.routines_digest != 0 && plan.code.routines_digest != catalog.routines_digest())
+    return false;
+  // Which policies apply follows from the roles as well as from the table.
+  if (plan.code.policies_catalog != 0 && plan.code.policies_catalog != catalog.number())
+    return false;
   if (plan.changed && catalog.ForeignKeysTo(plan.changed).size() != plan.inbound) return false;
   return std::all_of(plan.dependencies.begin(), plan.dependencies.end(), same_table) &&
          std::all_of(plan.names.begin(), plan.names.end(), same_name) && TypesStand(plan, catalog);
@@ -153,6 +161,8 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
   }
   binder::BindOptions options = MakeBindOptions(catalog, scope, query->text);
   options.param_types = query->given_types;
+  options.variables = query->variables;
+  options.inline_functions = true;
   SQL_ASSIGN_OR_RETURN(auto bound, binder::Bind(*query->statement, options));
   planner::PlannerOptions planning;
   planning.check_cancel = CancelCheckFor(scope, kPlanStepsPerCheck);
@@ -177,6 +187,7 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
                                                const catalog::SnapshotPtr& catalog,
                                                const PlanScope& scope) {
   auto plan = PlanFor(query->get(), catalog, scope);
+  if ((*query)->variables != nullptr) return plan;
   // What is wrong may be just what was inferred.
   if (plan.ok() ? ParamTypes(**plan) == param_types : (*query)->given_types == param_types) {
     return plan;

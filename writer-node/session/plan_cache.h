@@ -69,6 +69,8 @@ struct Query {
   PlanScope planned_scope;
   std::vector<catalog::StatisticsPtr> planned_statistics;  // of the plan's dependencies
 
+  // Those of the function that runs the query, while it does. Null for a client's query.
+  binder::Variables* variables = nullptr;
   std::shared_ptr<Query> inner;  // the planned part of DECLARE, EXPLAIN and CREATE TABLE AS
 
   std::string_view own_text;  // its part of `text`, if that has several statements

@@ -10,6 +10,7 @@
 // those that are not a single point write, take the snapshot first: they need it anyway.
 #include "writer-node/planner/explain.h"
 #include "writer-node/session/access/plan_privileges.h"
+#include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
 #include "writer-node/session/table_locks.h"
@@ -26,7 +27,7 @@ constexpr size_t kStatementBytesMax = 1u << 30;  // of what cannot spill
 // Returns whether an outdated catalog could change the plan's answer. A sequence is only named, and
 // its privileges are checked as the plan runs.
 bool RestsOnCatalog(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog) {
-  return !plan.dependencies.empty() || !plan.types.empty() ||
+  return !plan.dependencies.empty() || !plan.types.empty() || plan.code.routines_digest != 0 ||
          (!plan.names.empty() && catalog.database().enforce_privileges);
 }
 
@@ -110,6 +111,10 @@ sql::SqlResult<planner::PlanRef> Session::PlanForDescribe(
 }
 
 sql::SqlStatus Session::CheckReadOnly(const planner::Plan& plan) const {
+  if (!plan.code.restricted_table.empty() && *settings_.Show("row_security") == "off") {
+    return {"42501", "query would be affected by row-level security policy for table \"" +
+                         plan.code.restricted_table + "\""};
+  }
   if (plan.read_only || !block_.read_only()) return {};
   return {"25006",
           "cannot execute " + std::string(CommandOf(plan)) + " in a read-only transaction"};
@@ -134,6 +139,7 @@ executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snaps
   context.catalog = services_.catalog;
   context.snapshot = snapshot;
   context.session = this;
+  context.code = code_;
   context.params = params;
   context.virtual_tables = &virtual_tables_;
   context.auto_commit = auto_commit;
@@ -182,10 +188,11 @@ sql::SqlResult<planner::PlanRef> Session::PlanPortal(Portal* portal, bool auto_c
     return planner::PlanRef();
   }
   const planner::Plan& plan = **planned;
-  if (const size_t known = portal->param_types.size(); plan.param_types.size() > known) {
+  if (const size_t known = portal->param_types.size();
+      plan.param_types.size() > known && portal->query->variables == nullptr) {
     return SqlStatus("42P02", "there is no parameter $" + std::to_string(known + 1));
   }
-  const bool points = auto_commit && plan.point_access_only;
+  const bool points = auto_commit && plan.point_access_only && !plan.code.runs;
   const bool reads = !plan.dependencies.empty();
   // Asked ahead, it may run a second time.
   const bool may_ask = points && reads && plan.read_only && !plan.calls_volatile;
@@ -230,7 +237,11 @@ sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& 
   const bool no_quorum = !run.ok() && run.sqlstate() == "57P03";
   const bool repeatable = block_.isolation() != txn::Isolation::kReadCommitted;
   const bool moved = !choice->exact || !repeatable || txn->snapshot() != choice->exact_at;
-  if (RestsOnCatalog(*plan, *choice->snapshot) && !no_quorum && moved) {
+  // A plan that runs code was checked before it did.
+  const bool unchecked = plan->code.runs
+                             ? !run.ok() && code_->TakeOutdated()
+                             : RestsOnCatalog(*plan, *choice->snapshot) && !no_quorum && moved;
+  if (unchecked) {
     auto now = ExactCatalog();
     if (!now.ok() && run.ok()) return now.status();
     const auto stands = [&](const catalog::CatalogSnapshot& catalog) {

@@ -56,7 +56,7 @@ sql::SqlStatus Session::RunPlanned(Portal* portal, int64_t limit, bool auto_comm
 
 sql::SqlStatus Session::KeepStreamingPortals(const Portal* except) {
   for (auto& [name, portal] : portals_) {
-    if (&portal == except || portal.run == nullptr || portal.done) continue;
+    if (&portal == except || portal.run == nullptr || portal.done || portal.pulling) continue;
     const SpillPolicy policy = Spilling();
     portal.pulling = true;
     sql::Row row;

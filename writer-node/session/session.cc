@@ -2,6 +2,7 @@
 
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/client_text.h"
+#include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
 
 namespace borealis::session {
@@ -56,6 +57,9 @@ Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, i
       state_changed_(session_started_),
       cancel_event_(*manager->services().loop) {
   virtual_tables_.session = this;
+  // First: deferred triggers fire before deferred constraints are checked.
+  code_ = static_cast<CodeSession*>(
+      block_.AddHooks(typeid(CodeSession), std::make_unique<CodeSession>(this)));
   block_.AddHooks(typeid(CommitHooks), std::make_unique<CommitHooks>(this));
   virtual_tables_.prepared = [this] { return PreparedRows(); };
   virtual_tables_.cursors = [this] { return CursorRows(); };
@@ -238,8 +242,10 @@ void Session::Notify(sql::NoticeLevel level, const sql::SqlError& notice) {
       severity = pgwire::Severity::kWarning;
       break;
   }
-  connection_.out().Notice(
-      ToClient(settings_.client_encoding(), ToFields(SqlStatus(notice), severity)));
+  code_->SendNotice([&] {
+    connection_.out().Notice(
+        ToClient(settings_.client_encoding(), ToFields(SqlStatus(notice), severity)));
+  });
 }
 
 void Session::SendFatal(std::string sqlstate, std::string message) {

@@ -77,6 +77,8 @@ struct Portal {
   bool literals_failed = false;  // that query has no plan, or one with other parameter types
 };
 
+class CodeSession;
+
 class Session final : public sql::SessionContext, private StatementContext, public LockViews {
  public:
   Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, int32_t pid,
@@ -102,6 +104,7 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   template <typename T>
   using SqlResult = sql::SqlResult<T>;
 
+  friend class CodeSession;
   class CommitHooks;  // session.cc
 
   static constexpr size_t kPreparedMax = 10000;
@@ -402,6 +405,8 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   // waits longer than lock_timeout.
   SqlStatus RunInterruptible(const std::function<void()>& call);
   sql::CatalogLookup* Catalog() override { return &lookup_; }
+  sql::RoutineRunner* Routines() override;
+  SqlStatus DumpExtensionTable(uint32_t table, std::string_view condition) override;
   SqlResult<std::pair<int64_t, bool>> SequenceState(uint32_t sequence) override;
   // Fails with 42501 unless the current role has one of the privileges.
   SqlResult<catalog::SequencePtr> SequenceByOid(uint32_t oid, uint32_t privileges);
@@ -429,6 +434,7 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   Settings settings_;
   AdvisoryLocks locks_;
   TransactionBlock block_;
+  CodeSession* code_ = nullptr;  // one of the block's hooks
   std::map<std::string, Prepared, std::less<>> prepared_;
   std::map<std::string, Portal, std::less<>> portals_;
   std::map<uint32_t, int64_t> sequence_values_;  // currval

@@ -334,9 +334,10 @@ void AddWithoutEffect(std::vector<SettingDefinition>* all) {
   const SettingUnit kilobytes = SettingUnit::kKilobytes;
   all->insert(
       all->end(),
-      {BoolSetting(kOther, "check_function_bodies", true, kNoEffect),
+      {BoolSetting(kOther, "check_function_bodies", true, "Checks a body during CREATE FUNCTION."),
        BoolSetting(kOther, "escape_string_warning", true, kNoEffect),
-       BoolSetting(kOther, "row_security", true, "Enables row security; no table has any."),
+       BoolSetting(kOther, "row_security", true,
+                   "If off, a query that policies would restrict fails."),
        Choice(kOther, "default_toast_compression", "pglz", {"pglz", "lz4"}, kNoEffect),
        Choice(kOther, "stats_fetch_consistency", "cache", {"none", "cache", "snapshot"}, kNoEffect),
        Choice(kOther, "synchronous_commit", "on",

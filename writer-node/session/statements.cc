@@ -1,5 +1,6 @@
 // Running one statement in its transaction; running it again when it lost.
 #include "writer-node/executor/give_way.h"
+#include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
 
@@ -26,6 +27,7 @@ void Session::BeginStatement() {
   statement_started_ = state_changed_;
   statement_began_ = services_.loop->clock().Monotonic();
   locks_.BeginStatement();
+  code_->BeginClientStatement();
   const int64_t limit = settings_.Int(SettingId::kStatementTimeout);
   if (limit == 0) return;
   timeout_timer_ = services_.loop->RunAfter(std::chrono::milliseconds(limit), [this] {
@@ -111,10 +113,11 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
     }
     block_.Fail();
     // Rows, notices and COPY's invitation that went out cannot be taken back, nor advisory locks.
-    const bool unseen =
-        connection_.bytes_sent() == sent && out.size() >= mark && !locks_.used_by_statement();
+    const bool unseen = connection_.bytes_sent() == sent && out.size() >= mark &&
+                        !locks_.used_by_statement() && !code_->has_committed();
     if (!unseen || !IsRetryable(status) || !BackOff(attempt, began)) return status;
     out.TruncateTo(mark);
+    code_->BeginClientStatement();
     statement_catalog_ = nullptr;
     SQL_RETURN_IF_ERROR(CatchUp());
   }

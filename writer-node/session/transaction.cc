@@ -252,6 +252,30 @@ SqlStatus TransactionBlock::SetSavepoint(const std::string& name) {
   return {};
 }
 
+SqlStatus TransactionBlock::BeginSubtransaction() {
+  points_.push_back(
+      {"", txn_->SetSavepoint(), settings_->SetMark(), locks_->SetMark(), read_only_});
+  for (auto& [type, hooks] : hooks_) hooks->OnSavepoint();
+  return {};
+}
+
+void TransactionBlock::EndSubtransaction(bool keep) {
+  const size_t at = points_.size() - 1;
+  if (!keep) UndoTo(at);
+  points_.pop_back();
+  for (auto& [type, hooks] : hooks_) hooks->OnRelease(at);
+}
+
+SqlStatus TransactionBlock::StartNext(bool commit, bool chain,
+                                      const catalog::CatalogSnapshot* names) {
+  const parser::TransactionModes modes = Modes();
+  if (!commit) End(false);
+  const SqlStatus ended = commit ? FinishCommit(names) : SqlStatus();
+  SQL_RETURN_IF_ERROR(Start(State::kImplicit));
+  SQL_RETURN_IF_ERROR(ended);
+  return chain ? SetModes(modes) : SqlStatus();
+}
+
 SqlStatus TransactionBlock::Release(const std::string& name) {
   if (state_ != State::kBlock) {
     return {"25P01", "RELEASE SAVEPOINT can only be used in transaction blocks"};
@@ -270,14 +294,18 @@ SqlStatus TransactionBlock::RollbackTo(const std::string& name) {
   }
   std::optional<size_t> at = FindPoint(name);
   if (!at) return {"3B001", "savepoint \"" + name + "\" does not exist"};
-  points_.resize(*at + 1);
-  SetReadOnly(points_.back().read_only);
-  txn_->RollbackTo(points_.back().savepoint);
-  settings_->RollbackTo(points_.back().settings);
-  locks_->RollbackTo(points_.back().locks);
-  for (auto& [type, hooks] : hooks_) hooks->OnRollbackTo(*at);
+  UndoTo(*at);
   state_ = State::kBlock;
   return {};
+}
+
+void TransactionBlock::UndoTo(size_t savepoint) {
+  points_.resize(savepoint + 1);
+  SetReadOnly(points_.back().read_only);
+  if (txn_->active()) txn_->RollbackTo(points_.back().savepoint);
+  settings_->RollbackTo(points_.back().settings);
+  locks_->RollbackTo(points_.back().locks);
+  for (auto& [type, hooks] : hooks_) hooks->OnRollbackTo(savepoint);
 }
 
 SqlStatus TransactionBlock::CommitImplicit(const catalog::CatalogSnapshot* names) {

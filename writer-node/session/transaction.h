@@ -102,6 +102,11 @@ class TransactionBlock {
 
   // Ends an implicit transaction: at the end of a simple query, at Sync. No effect in other states.
   sql::SqlStatus CommitImplicit(const catalog::CatalogSnapshot* names);
+  // A savepoint without a name, for a block of code that handles errors.
+  sql::SqlStatus BeginSubtransaction();
+  void EndSubtransaction(bool keep);
+  // Ends an implicit transaction and starts another, for COMMIT and ROLLBACK in a procedure.
+  sql::SqlStatus StartNext(bool commit, bool chain, const catalog::CatalogSnapshot* names);
   // The session ends.
   void Abandon();
 
@@ -125,6 +130,8 @@ class TransactionBlock {
   sql::SqlStatus FinishCommit(const catalog::CatalogSnapshot* names);
   void End(bool committed);
   void SetReadOnly(bool read_only);
+  // Undoes what was done since the savepoint, which stays.
+  void UndoTo(size_t savepoint);
   // Returns the modes that a chained transaction takes over.
   parser::TransactionModes Modes() const;
   std::optional<size_t> FindPoint(const std::string& name) const;

@@ -2,7 +2,9 @@
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/ddl/ddl.h"
 #include "writer-node/executor/deferred.h"
+#include "writer-node/executor/deferred_triggers.h"
 #include "writer-node/session/access/statements.h"
+#include "writer-node/session/code/code_session.h"
 #include "writer-node/session/session.h"
 #include "writer-node/session/table_commands.h"
 
@@ -115,6 +117,7 @@ sql::SqlStatus Session::DispatchUtility(Portal* portal, bool auto_commit, Outcom
     return RunFetch(static_cast<const parser::FetchStmt&>(stmt), portal, outcome);
   if (stmt.kind == kCloseCursor)
     return RunCloseCursor(static_cast<const parser::CloseCursorStmt&>(stmt), outcome);
+  if (stmt.kind == kDo || stmt.kind == kCall) return code_->RunForClient(portal, &outcome->tag);
   if (stmt.kind == kCopy)
     return RunCopy(static_cast<const parser::CopyStmt&>(stmt), query, outcome);
   if (stmt.kind == kSetConstraints) {
@@ -145,8 +148,10 @@ sql::SqlStatus Session::RunSetConstraints(const parser::SetConstraintsStmt& stmt
   WarnOutsideBlock(outcome->tag);
   block_.txn()->BeginStatement();
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
-  return executor::SetConstraints(MakeExecContext(snapshot, nullptr, false), stmt.names,
-                                  SearchPath(/*with_implicit=*/true), stmt.deferred);
+  const executor::ExecContext context = MakeExecContext(snapshot, nullptr, false);
+  SQL_RETURN_IF_ERROR(executor::SetConstraints(context, stmt.names,
+                                               SearchPath(/*with_implicit=*/true), stmt.deferred));
+  return executor::FireDeferredTriggers(context, /*all=*/false);
 }
 
 sql::SqlStatus Session::RunTransactionStmt(const parser::TransactionStmt& stmt, Portal* portal,
@@ -196,6 +201,7 @@ sql::SqlStatus Session::RunTransactionStmt(const parser::TransactionStmt& stmt, 
 sql::SqlResult<bool> Session::UtilityColumns(const Query& query,
                                              std::vector<planner::OutputColumn>* columns) {
   const parser::Statement& stmt = *query.statement;
+  if (stmt.kind == StatementKind::kCall) return code_->DescribeCall(query, columns);
   const bool may_answer =
       stmt.kind == StatementKind::kShow || stmt.kind == StatementKind::kExplain ||
       stmt.kind == StatementKind::kFetch || stmt.kind == StatementKind::kExecute;

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
@@ -24,6 +25,14 @@ class ReadSet {
   ReadSet() = default;
   ReadSet(const ReadSet&) = delete;
   ReadSet& operator=(const ReadSet&) = delete;
+  ReadSet(ReadSet&& other) noexcept { *this = std::move(other); }
+  ReadSet& operator=(ReadSet&& other) noexcept {
+    ranges_ = std::exchange(other.ranges_, {});
+    key_bytes_ = std::exchange(other.key_bytes_, 0);
+    last_ = ranges_.end();
+    other.last_ = other.ranges_.end();
+    return *this;
+  }
 
   struct Limits {
     size_t ranges_max = 8192;

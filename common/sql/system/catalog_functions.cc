@@ -1,6 +1,7 @@
 // The functions that describe catalog objects: names, definitions and comments.
 #include <sstream>
 
+#include "common/sql/routine_runner.h"
 #include "common/sql/system/display_names.h"
 #include "common/sql/system/function_support.h"
 
@@ -30,7 +31,7 @@ SqlStatus GetExpression(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return ReturnOptional(text, out);
 }
 
-// Serves the functions that describe a kind of object of which there are none, such as triggers.
+// Serves the functions that describe a kind of object of which there are none, such as partitions.
 SqlStatus NoSuchObject(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return {};
 }
@@ -163,8 +164,57 @@ SqlStatus FunctionArguments(CallInfo& call, const Datum* a, size_t n, Datum* out
   return ReturnText(text, out);
 }
 
+// Describes a user-defined routine, or else lets `kBuiltin` describe a built-in one.
+template <DefinitionKind kKind, auto kBuiltin>
+SqlStatus DescribeRoutine(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  SQL_CATALOG_OR_RETURN(catalog);
+  if (!catalog->RoutineText(OidOf(a[0]), false)) return kBuiltin(call, a, n, out);
+  const int parameter = n > 1 ? static_cast<int>(a[1].int_value()) : 0;
+  SQL_ASSIGN_OR_RETURN(const auto text, catalog->Definition(kKind, OidOf(a[0]), parameter, false));
+  return ReturnOptional(text, out);
+}
+
+SqlStatus TriggerDepth(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  const RoutineRunner* routines =
+      call.context.session != nullptr ? call.context.session->Routines() : nullptr;
+  return ReturnInt(routines != nullptr ? routines->TriggerDepth() : 0, out);
+}
+
+SqlStatus DumpExtensionTable(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  if (call.context.session == nullptr) return FeatureNotSupported("an extension here");
+  SQL_RETURN_IF_ERROR(call.context.session->DumpExtensionTable(OidOf(a[0]), a[1].string_value()));
+  return ReturnText("", out);
+}
+
+SqlStatus RowSecurityActive(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  SQL_CATALOG_OR_RETURN(catalog);
+  return ReturnBool(
+      catalog->IsSubjectToPolicies(call.context.session->CurrentRoleOid(), OidOf(a[0])), out);
+}
+
+void AddCodeFunctions(RegistryBuilder* b) {
+  using namespace oid;
+  using enum DefinitionKind;
+  b->Stable("pg_get_function_result", {kOid}, kText,
+            DescribeRoutine<kFunctionResult, FunctionResult>);
+  b->Stable("pg_get_function_arguments", {kOid}, kText,
+            DescribeRoutine<kFunctionArguments, FunctionArguments>);
+  b->Stable("pg_get_function_identity_arguments", {kOid}, kText,
+            DescribeRoutine<kFunctionIdentity, FunctionArguments>);
+  b->Stable("pg_get_functiondef", {kOid}, kText, DescribeRoutine<kFunction, NoSuchObject>);
+  b->Stable("pg_get_function_sqlbody", {kOid}, kText, DescribeRoutine<kFunctionBody, NoSuchObject>);
+  b->Stable("pg_get_function_arg_default", {kOid, kInt4}, kText,
+            DescribeRoutine<kFunctionDefault, NoSuchObject>);
+  b->Stable("pg_get_triggerdef", {kOid, kBool}, kText, GetDefinition<DefinitionKind::kTrigger>)
+      .defaults = 1;
+  b->Stable("pg_trigger_depth", {}, kInt4, TriggerDepth);
+  b->Stable("row_security_active", {kRegclass}, kBool, RowSecurityActive);
+  b->Volatile("pg_extension_config_dump", {kRegclass, kText}, kVoid, DumpExtensionTable);
+}
+
 void AddDefinitionFunctions(RegistryBuilder* b) {
   using namespace oid;
+  AddCodeFunctions(b);
   b->Stable("format_type", {kOid, kInt4}, kText, FormatTypeBody).strict = false;
   b->Stable("pg_get_userbyid", {kOid}, kName, UserById);
   b->Stable("pg_get_serial_sequence", {kText, kText}, kText, SerialSequence);
@@ -181,13 +231,8 @@ void AddDefinitionFunctions(RegistryBuilder* b) {
         .defaults = 1;
   }
   b->Stable("pg_get_viewdef", {kOid, kInt4}, kText, GetDefinition<DefinitionKind::kView>);
-  b->Stable("pg_get_function_result", {kOid}, kText, FunctionResult);
-  b->Stable("pg_get_function_arguments", {kOid}, kText, FunctionArguments);
-  b->Stable("pg_get_function_identity_arguments", {kOid}, kText, FunctionArguments);
-  b->Stable("pg_get_triggerdef", {kOid, kBool}, kText, NoSuchObject).defaults = 1;
-  for (const char* name : {"pg_get_functiondef", "pg_get_function_sqlbody", "pg_get_partkeydef",
-                           "pg_get_partition_constraintdef", "pg_get_statisticsobjdef",
-                           "pg_get_statisticsobjdef_columns"}) {
+  for (const char* name : {"pg_get_partkeydef", "pg_get_partition_constraintdef",
+                           "pg_get_statisticsobjdef", "pg_get_statisticsobjdef_columns"}) {
     b->Stable(name, {kOid}, kText, NoSuchObject);
   }
   b->Stable("pg_partition_root", {kRegclass}, kRegclass, NoSuchObject);

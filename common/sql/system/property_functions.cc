@@ -122,7 +122,7 @@ void RegisterPropertyFunctions(RegistryBuilder* b) {
   b->Volatile("pg_sequence_last_value", {kRegclass}, kInt8, SequenceLastValue);
   b->Stable("pg_collation_for", {kAny}, kText, CollationFor).strict = false;
   b->Stable("pg_stat_get_numscans", {kOid}, kInt8, ScanCount);
-  b->Stable("row_security_active", {kRegclass}, kBool, Inactive);
+
   b->Volatile("pg_jit_available", {}, kBool, Inactive);
 }
 

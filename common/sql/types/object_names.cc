@@ -175,6 +175,14 @@ SqlResult<uint32_t> FindRoutine(TypeOid type, std::string_view text, const IoCon
       if (f.name == name.back() && (!with_types || f.args == args)) found.push_back(f.oid);
     }
   }
+  if (CatalogLookup* catalog = is_operator ? nullptr : LookupOf(io);
+      catalog != nullptr && found.empty()) {
+    std::vector<TypeOid> args;
+    if (with_types) {
+      SQL_ASSIGN_OR_RETURN(args, ReadArgumentTypes(text.substr(open + 1), io));
+    }
+    found = catalog->FindRoutines(name, with_types ? &args : nullptr);
+  }
   const std::string quoted = "\"" + std::string(text) + "\"";
   if (found.size() == 1) return found[0];
   if (found.size() > 1) {
@@ -266,7 +274,10 @@ std::optional<std::string> ObjectText(TypeOid type, uint32_t id, const IoContext
   for (const NamedKind& each : kNamedKinds) {
     if (each.type == type) return QuotedNameOf(each.kind, id, io);
   }
-  return RoutineText(type, id);
+  if (auto builtin = RoutineText(type, id)) return builtin;
+  CatalogLookup* catalog =
+      type == oid::kRegproc || type == oid::kRegprocedure ? LookupOf(io) : nullptr;
+  return catalog != nullptr ? catalog->RoutineText(id, type == oid::kRegprocedure) : std::nullopt;
 }
 
 void WriteObjectName(const Type& type, const Datum& value, std::string* out, const IoContext& io) {

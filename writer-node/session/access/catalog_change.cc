@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "writer-node/binder/routines.h"
 #include "writer-node/catalog/encoding.h"
 
 namespace borealis::session {
@@ -140,7 +141,8 @@ SqlResult<CatalogObject> CatalogChange::FindCollation(const parser::QualifiedNam
 }
 
 SqlResult<CatalogObject> CatalogChange::FindObject(parser::TargetKind kind,
-                                                   const parser::QualifiedName& name) const {
+                                                   const parser::QualifiedName& name,
+                                                   const parser::Signature& signature) const {
   using parser::TargetKind;
   switch (kind) {
     case TargetKind::kTable:
@@ -173,17 +175,28 @@ SqlResult<CatalogObject> CatalogChange::FindObject(parser::TargetKind kind,
     }
     case TargetKind::kCollation:
       return FindCollation(name);
-    case TargetKind::kRole:
-    case TargetKind::kExtension:
     case TargetKind::kFunction:
     case TargetKind::kProcedure:
     case TargetKind::kRoutine:
-    case TargetKind::kAggregate:
+    case TargetKind::kAggregate: {
+      SQL_ASSIGN_OR_RETURN(
+          const catalog::RoutinePtr routine,
+          binder::FindRoutine({kind, name, "", signature}, context_.BindOptionsFor(snapshot_, "")));
+      return CatalogObject{*routine};
+    }
     case TargetKind::kTrigger:
     case TargetKind::kPolicy:
+      return FindRelation(name);
+    case TargetKind::kExtension:
+      if (const auto extension = snapshot_->FindExtension(name.back()))
+        return CatalogObject{*extension};
+      if (name.back() == "plpgsql")
+        return sql::FeatureNotSupported("changing the extension plpgsql");
+      return SqlStatus("42704", "extension " + InQuotes(name.back()) + " does not exist");
+    case TargetKind::kRole:
       break;
   }
-  return sql::FeatureNotSupported("this statement on a function or an extension");
+  return sql::FeatureNotSupported("this statement on a role");
 }
 
 SqlStatus CatalogChange::RequireOwner(CatalogObject& object) const {

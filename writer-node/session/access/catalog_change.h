@@ -43,7 +43,8 @@ class CatalogChange {
   sql::SqlResult<CatalogObject> FindRelation(const parser::QualifiedName& name) const;
   // Finds an object of that kind; for an index, a column or a constraint, the object that has it.
   sql::SqlResult<CatalogObject> FindObject(parser::TargetKind kind,
-                                           const parser::QualifiedName& name) const;
+                                           const parser::QualifiedName& name,
+                                           const parser::Signature& signature = {}) const;
   // Fails with 42501 unless the current role owns the object.
   sql::SqlStatus RequireOwner(CatalogObject& object) const;
 

@@ -24,7 +24,10 @@ std::string_view CatalogObject::kind_name() const {
   if (const auto* table = std::get_if<catalog::TableDescriptor>(&descriptor)) {
     return catalog::RelationKindName(table->kind);
   }
-  constexpr std::string_view kNames[] = {"", "sequence", "schema", "type", "collation", "database"};
+  constexpr std::string_view kNames[] = {"",          "sequence", "schema",   "type",
+                                         "collation", "database", "function", "extension"};
+  const auto* routine = std::get_if<catalog::RoutineDescriptor>(&descriptor);
+  if (routine != nullptr && routine->kind == catalog::RoutineKind::kProcedure) return "procedure";
   return kNames[descriptor.index()];
 }
 
@@ -33,7 +36,8 @@ catalog::AclKind CatalogObject::acl_kind() const {
   const auto* table = std::get_if<catalog::TableDescriptor>(&descriptor);
   if (table != nullptr && table->kind == catalog::RelationKind::kComposite) return AclKind::kType;
   constexpr AclKind kKinds[] = {AclKind::kRelation, AclKind::kSequence, AclKind::kSchema,
-                                AclKind::kType,     AclKind::kType,     AclKind::kDatabase};
+                                AclKind::kType,     AclKind::kType,     AclKind::kDatabase,
+                                AclKind::kFunction, AclKind::kType};
   return kKinds[descriptor.index()];
 }
 
@@ -67,6 +71,8 @@ sql::SqlStatus ForEachCatalogObject(const catalog::CatalogSnapshot& snapshot,
   for (const auto& [oid, schema] : snapshot.schemas()) SQL_RETURN_IF_ERROR(copy(schema));
   for (const auto& [oid, type] : snapshot.types()) SQL_RETURN_IF_ERROR(copy(*type));
   for (const auto& [oid, collation] : snapshot.collations()) SQL_RETURN_IF_ERROR(copy(*collation));
+  for (const auto& [oid, routine] : snapshot.routines()) SQL_RETURN_IF_ERROR(copy(*routine));
+  for (const auto& [oid, extension] : snapshot.extensions()) SQL_RETURN_IF_ERROR(copy(*extension));
   for (const auto& [id, sequence] : snapshot.sequences()) SQL_RETURN_IF_ERROR(copy(*sequence));
   for (const auto& [id, table] : snapshot.tables()) SQL_RETURN_IF_ERROR(copy(*table));
   return {};

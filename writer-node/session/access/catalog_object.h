@@ -14,7 +14,8 @@ namespace borealis::session {
 // A copy of a descriptor, to be changed and stored with CatalogChange::Put().
 struct CatalogObject {
   std::variant<catalog::TableDescriptor, catalog::SequenceDescriptor, catalog::SchemaDescriptor,
-               catalog::TypeDescriptor, catalog::CollationDescriptor, catalog::DatabaseDescriptor>
+               catalog::TypeDescriptor, catalog::CollationDescriptor, catalog::DatabaseDescriptor,
+               catalog::RoutineDescriptor, catalog::ExtensionDescriptor>
       descriptor;
 
   // Returns null for an object of another kind.

@@ -30,6 +30,15 @@ SqlResult<std::string*> FindComment(const parser::ObjectRef& ref, CatalogObject&
     return SqlStatus(
         "42704", "constraint " + InQuotes(ref.member) + " for domain " + name + " does not exist");
   }
+  if (ref.kind == TargetKind::kTrigger || ref.kind == TargetKind::kPolicy) {
+    const bool trigger = ref.kind == TargetKind::kTrigger;
+    std::string* found = table == nullptr ? nullptr
+                         : trigger        ? CommentOfPart(table->triggers, ref.member)
+                                          : CommentOfPart(table->policies, ref.member);
+    if (found != nullptr) return found;
+    return SqlStatus("42704", (trigger ? "trigger " : "policy ") + InQuotes(ref.member) +
+                                  " for table " + InQuotes(name) + " does not exist");
+  }
   if (ref.kind != TargetKind::kColumn && ref.kind != TargetKind::kConstraint)
     return &object.comment();
   if (table == nullptr || table->name != name) {
@@ -69,7 +78,8 @@ SqlStatus SetComment(CatalogChange& change, const parser::CommentStmt& stmt) {
       return {};
     }
   }
-  SQL_ASSIGN_OR_RETURN(CatalogObject object, change.FindObject(stmt.object.kind, stmt.object.name));
+  SQL_ASSIGN_OR_RETURN(CatalogObject object, change.FindObject(stmt.object.kind, stmt.object.name,
+                                                               stmt.object.signature));
   SQL_ASSIGN_OR_RETURN(std::string* const comment, FindComment(stmt.object, object));
   SQL_RETURN_IF_ERROR(change.RequireOwner(object));
   if (*comment == stmt.text) return {};

@@ -183,8 +183,9 @@ SqlStatus Granter::Apply(CatalogObject object) {
 }
 
 SqlResult<CatalogObject> FindGrantTarget(CatalogChange& change, TargetKind kind,
-                                         const parser::QualifiedName& name) {
-  if (kind != TargetKind::kTable) return change.FindObject(kind, name);
+                                         const parser::QualifiedName& name,
+                                         const parser::Signature& signature) {
+  if (kind != TargetKind::kTable) return change.FindObject(kind, name, signature);
   SQL_ASSIGN_OR_RETURN(CatalogObject object, change.FindRelation(name));
   if (object.name() != name.back())
     return SqlStatus("42809", InQuotes(name.back()) + " is an index");
@@ -194,18 +195,21 @@ SqlResult<CatalogObject> FindGrantTarget(CatalogChange& change, TargetKind kind,
   return object;
 }
 
-// No schema has functions, so ALL FUNCTIONS IN SCHEMA finds nothing.
 SqlStatus GrantInSchema(CatalogChange& change, TargetKind kind, const std::string& name,
                         Granter* granter) {
   SQL_ASSIGN_OR_RETURN(const catalog::SchemaDescriptor schema, change.FindSchema(name));
   SQL_RETURN_IF_ERROR(change.access().RequireOnSchema(schema.oid, catalog::kUsagePrivilege));
-  if (kind == TargetKind::kFunction) return {};
+
   if (schema.oid == catalog::kPgCatalogSchemaOid || schema.oid == catalog::kInformationSchemaOid) {
     return sql::FeatureNotSupported("changing a system catalog");
   }
-  const AclKind wanted = kind == TargetKind::kTable ? AclKind::kRelation : AclKind::kSequence;
+  const AclKind wanted = kind == TargetKind::kTable      ? AclKind::kRelation
+                         : kind == TargetKind::kSequence ? AclKind::kSequence
+                                                         : AclKind::kFunction;
   return ForEachCatalogObject(*change.snapshot(), [&](CatalogObject& object) -> SqlStatus {
     if (object.schema() != schema.oid || object.acl_kind() != wanted) return {};
+    const bool procedure = object.kind_name() == "procedure";
+    if (kind != TargetKind::kRoutine && procedure != (kind == TargetKind::kProcedure)) return {};
     return granter->Apply(std::move(object));
   });
 }
@@ -254,12 +258,14 @@ SqlStatus GrantPrivileges(CatalogChange& change, const parser::GrantStmt& stmt) 
   SQL_ASSIGN_OR_RETURN(std::vector<Oid> grantees,
                        change.FindRoles(request.grantees, /*allow_public=*/true));
   Granter granter(change, request, std::move(grantees));
-  for (const parser::QualifiedName& name : stmt.objects) {
+  for (size_t i = 0; i < stmt.objects.size(); ++i) {
+    const parser::QualifiedName& name = stmt.objects[i];
     if (stmt.all_in_schema) {
       SQL_RETURN_IF_ERROR(GrantInSchema(change, request.target, name.back(), &granter));
       continue;
     }
-    SQL_ASSIGN_OR_RETURN(CatalogObject object, FindGrantTarget(change, request.target, name));
+    SQL_ASSIGN_OR_RETURN(CatalogObject object,
+                         FindGrantTarget(change, request.target, name, stmt.signatures[i]));
     SQL_RETURN_IF_ERROR(granter.Apply(std::move(object)));
   }
   const catalog::DatabaseDescriptor database = change.snapshot()->database();

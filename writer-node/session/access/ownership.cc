@@ -85,6 +85,11 @@ SqlStatus RevokeEverything(CatalogChange& change, CatalogObject& object, Oid rol
     AclEditor(*snapshot, object.owner(), &*acl).RemoveRole(role);
     if (i > 0 && acl->empty()) acl.reset();  // of a column
   }
+  if (auto* table = object.As<catalog::TableDescriptor>()) {
+    for (catalog::PolicyDescriptor& policy : table->policies) std::erase(policy.roles, role);
+    std::erase_if(table->policies,
+                  [](const catalog::PolicyDescriptor& policy) { return policy.roles.empty(); });
+  }
   auto* database = object.As<catalog::DatabaseDescriptor>();
   if (database != nullptr && database->oid == snapshot->database().oid) {
     for (catalog::DefaultAcl& entry : database->default_acls) {
@@ -109,6 +114,12 @@ void DescribeDependent(CatalogObject& object, Oid role, std::vector<std::string>
              })) {
     lines->push_back("privileges for " + what);
   }
+  const auto* table = object.As<catalog::TableDescriptor>();
+  for (size_t i = 0; table != nullptr && i < table->policies.size(); ++i) {
+    const catalog::PolicyDescriptor& policy = table->policies[i];
+    if (std::ranges::count(policy.roles, role) > 0)
+      lines->push_back("target of policy " + policy.name + " on " + what);
+  }
 }
 
 SqlResult<std::vector<std::string>> DependentsIn(const catalog::CatalogSnapshot& snapshot,
@@ -132,7 +143,8 @@ SqlResult<std::vector<std::string>> DependentsIn(const catalog::CatalogSnapshot&
 
 SqlStatus AlterOwner(CatalogChange& change, const parser::AlterOwnerStmt& stmt) {
   SQL_ASSIGN_OR_RETURN(const catalog::RolePtr owner, change.FindRole(stmt.owner));
-  SQL_ASSIGN_OR_RETURN(CatalogObject object, change.FindObject(stmt.object.kind, stmt.object.name));
+  SQL_ASSIGN_OR_RETURN(CatalogObject object, change.FindObject(stmt.object.kind, stmt.object.name,
+                                                               stmt.object.signature));
   return ChangeOwner(change, object, owner->oid);
 }
 

@@ -5,6 +5,7 @@
 #include "writer-node/pgwire/scram.h"
 #include "writer-node/session/access/catalog_change.h"
 #include "writer-node/session/access/passwords.h"
+#include "writer-node/session/code/code_session.h"
 
 namespace borealis::session {
 namespace {
@@ -66,7 +67,11 @@ SqlStatus ApplyAttributes(CatalogChange& change, const parser::RoleStmt& stmt,
     role->valid_until = until.int_value();
   }
   if (stmt.password_null) role->scram_verifier.clear();
-  return stmt.password ? SetPassword(change, *stmt.password, role) : SqlStatus();
+  if (!stmt.password) return {};
+  SQL_RETURN_IF_ERROR(SetPassword(change, *stmt.password, role));
+  auto* const code =
+      static_cast<CodeSession*>(change.context().block().FindHooks(typeid(CodeSession)));
+  return code->CheckPassword(*role, *stmt.password);
 }
 
 // ---- membership

@@ -57,6 +57,10 @@ std::string_view AccessStatementTag(const parser::Statement& statement) {
     if (target == parser::TargetKind::kDatabase) return "ALTER DATABASE";
     if (target == parser::TargetKind::kSchema) return "ALTER SCHEMA";
     if (target == parser::TargetKind::kDomain) return "ALTER DOMAIN";
+    if (target == parser::TargetKind::kFunction) return "ALTER FUNCTION";
+    if (target == parser::TargetKind::kProcedure) return "ALTER PROCEDURE";
+    if (target == parser::TargetKind::kRoutine) return "ALTER ROUTINE";
+    if (target == parser::TargetKind::kAggregate) return "ALTER AGGREGATE";
     if (target == parser::TargetKind::kCollation) return "ALTER COLLATION";
   }
   return found->tag;

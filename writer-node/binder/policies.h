@@ -1,0 +1,32 @@
+// Applies the policies of row-level security to a statement: docs/design/routines.md.
+#pragma once
+
+#include <string>
+
+#include "common/sql/session_context.h"
+#include "writer-node/binder/binder.h"
+
+namespace borealis::binder {
+
+class Binder;
+
+// Checks a condition over the table's rows, and returns its stored form.
+sql::SqlResult<catalog::ViewDefinition> DefinePolicyCondition(const catalog::TableDescriptor& table,
+                                                              const std::string& condition,
+                                                              const BindOptions& options);
+// Returns the text of a stored condition, as pg_get_expr does.
+sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,
+                                                 const catalog::SnapshotPtr& catalog,
+                                                 const catalog::ViewDefinition& condition,
+                                                 bool pretty);
+
+// Restricts a table in FROM to the rows that the policies for a command show. `command` is a letter
+// of pg_policy.polcmd. With `reads`, those for SELECT apply as well. Throws BindFailure.
+void RestrictRows(Binder& binder, From* from, char command, bool reads);
+// Restricts the target of a statement that is otherwise bound, and adds the checks of its new rows.
+// `role` is the view owner whose policies apply, or 0. Throws BindFailure.
+void ApplyPolicies(Binder& binder, BoundModify* modify, catalog::Oid role);
+// Returns whether any policies apply, and records that the statement depends on the answer.
+bool IsRestricted(Binder& binder, const catalog::TableDescriptor& table, catalog::Oid role);
+
+}  // namespace borealis::binder

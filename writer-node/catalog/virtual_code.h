@@ -1,0 +1,27 @@
+// The rows that user-defined code adds to tables of pg_catalog that list other objects too.
+// Internal to virtual_*.cc.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "common/sql/catalog_lookup.h"
+#include "writer-node/catalog/virtual_schema.h"
+
+namespace borealis::catalog {
+
+void AddUserProcedures(RowMaker& rows);
+void AddUserAggregates(RowMaker& rows);
+
+// Calls `depend(object, on, deptype)` for each row of pg_depend.
+using DependencySink =
+    std::function<void(const sql::ObjectAddress&, const sql::ObjectAddress&, char)>;
+void ListCodeDependencies(RowMaker& rows, const DependencySink& depend);
+void ListCodeComments(
+    const CatalogSnapshot& catalog,
+    const std::function<void(const sql::ObjectAddress&, const std::string&)>& comment);
+
+// Returns the address of the relation, type, routine, collation or schema with that OID.
+sql::ObjectAddress AddressOf(const CatalogSnapshot& catalog, Oid oid);
+
+}  // namespace borealis::catalog

@@ -1,0 +1,194 @@
+// The state around running code: snapshots, roles, settings, subtransactions and notices.
+#include "writer-node/session/code/code_session.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "writer-node/executor/deferred.h"
+#include "writer-node/executor/deferred_triggers.h"
+#include "writer-node/session/access/plan_privileges.h"
+#include "writer-node/txn/nested_statement.h"
+
+namespace borealis::session {
+namespace {
+
+// A DO or CALL that has run for this long sends its notices at once, as they report its progress.
+// Until then they are held back, which lets the statement run again after a conflict.
+constexpr env::Duration kNoticeDelayMax = std::chrono::seconds(1);
+constexpr size_t kKnownScopesMax = 16;
+
+}  // namespace
+
+sql::RoutineRunner* Session::Routines() {
+  return &code_->runtime();
+}
+
+sql::SqlStatus Session::DumpExtensionTable(uint32_t table, std::string_view condition) {
+  return code_->DumpExtensionTable(table, condition);
+}
+
+void CodeSession::BeginClientStatement() {
+  has_committed_ = outdated_ = false;
+  notices_ = notices_to_skip_ = 0;
+  unsent_notices_.clear();
+}
+
+void CodeSession::SendNotice(const std::function<void()>& send) {
+  ++notices_;
+  if (notices_to_skip_ > 0) {
+    --notices_to_skip_;
+    return;
+  }
+  pgwire::Connection& connection = session_.connection_;
+  if (std::exchange(bytes_sent_, connection.bytes_sent()) != connection.bytes_sent())
+    unsent_notices_.clear();
+  unsent_notices_.push_back(connection.out().size());
+  send();
+  if (!runtime_.running()) return;
+  const bool slow =
+      session_.services_.loop->clock().Monotonic() - session_.statement_began_ > kNoticeDelayMax;
+  if (!(slow && readers.empty() ? connection.Flush() : connection.FlushIfLarge()).ok())
+    session_.Terminate();
+}
+
+// Nothing but notices is added to the output while a statement can still run again.
+void CodeSession::RetractNotices(uint64_t mark) {
+  pgwire::Connection& connection = session_.connection_;
+  if (bytes_sent_ != connection.bytes_sent()) unsent_notices_.clear();
+  const uint64_t given = std::exchange(notices_, mark) - mark;
+  const size_t unsent = std::min<size_t>(given, unsent_notices_.size());
+  notices_to_skip_ += given - unsent;
+  if (unsent == 0) return;
+  connection.out().TruncateTo(unsent_notices_[unsent_notices_.size() - unsent]);
+  unsent_notices_.resize(unsent_notices_.size() - unsent);
+}
+
+// Other plans are checked after they have started (planned.cc). Code may change the catalog itself,
+// and must not run twice for that, so its plan is checked before.
+sql::SqlStatus CodeSession::BeforeCode(const planner::Plan& plan) {
+  const catalog::SnapshotPtr planned = session_.statement_catalog_;
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr now, session_.ExactCatalog());
+  const PlanScope& scope = session_.ScopeFor(*now);
+  outdated_ = !PlanStands(plan, *now) ||
+              (now != planned &&
+               (plan.search_path != scope.search_path || HasShadowedTable(plan, *now, scope) ||
+                !CheckPlanPrivileges(plan, *now, session_.current_role()).ok()));
+  if (!outdated_) return {};
+  return {"40001", "could not serialize access: a table or function of the statement was changed"};
+}
+
+sql::SqlStatus CodeSession::BeforeCommit() {
+  if (deferred_triggers == nullptr) return {};
+  const executor::ExecContext context = session_.MakeExecContext(Catalog(), nullptr, false);
+  SQL_RETURN_IF_ERROR(executor::FireDeferredTriggers(context, /*all=*/true));
+  return executor::CheckDeferredConstraints(context);
+}
+
+sql::EvalContext CodeSession::MakeEvalContext() {
+  sql::EvalContext eval;
+  eval.session = &session_.functions();
+  eval.extra_float_digits = static_cast<int>(session_.settings_.Int(SettingId::kExtraFloatDigits));
+  return eval;
+}
+
+uint64_t CodeSession::NamesEpoch() {
+  const uint64_t catalog = Catalog()->number();
+  if (std::exchange(scopes_catalog_, catalog) != catalog || scopes_.size() > kKnownScopesMax)
+    scopes_.clear();
+  const catalog::Oid role = session_.current_role();
+  const std::string& path = session_.settings_.Text(SettingId::kSearchPath);
+  for (const KnownScope& known : scopes_) {
+    if (known.role == role && known.search_path == path) return known.epoch;
+  }
+  scopes_.push_back({role, path, ++last_epoch_});
+  return last_epoch_;
+}
+
+std::unique_ptr<executor::RowStore> CodeSession::NewRowStore() {
+  SpillPolicy policy = session_.Spilling();
+  return std::make_unique<executor::RowStore>(policy.memory_bytes, std::move(policy.space));
+}
+
+sql::SqlStatus CodeSession::Nest(bool keeps_snapshot, const plpgsql::Work& work) {
+  const size_t written_tables = session_.written_tables_.size();
+  sql::SqlStatus status;
+  {
+    const txn::NestedStatement nested(session_.txn(), keeps_snapshot);
+    ++depth_;
+    status = work();
+    --depth_;
+  }
+  session_.written_tables_.resize(written_tables);
+  return status;
+}
+
+sql::SqlStatus CodeSession::AsStatement(const plpgsql::Work& work) {
+  return Nest(/*keeps_snapshot=*/false, [&] {
+    session_.txn()->BeginStatement();
+    return work();
+  });
+}
+
+sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
+                                      const plpgsql::Work& work) {
+  Settings& settings = session_.settings_;
+  const Settings::Mark before = settings.SetMark();
+  std::vector<std::string> outer_values;
+  sql::SqlStatus status;
+  for (const catalog::NamedValue& setting : routine.settings) {
+    const sql::SqlResult<std::string> outer = settings.Show(setting.name);
+    outer_values.push_back(outer.ok() ? *outer : "");
+    if (status.ok()) status = session_.ChangeSetting(setting.name, setting.value, /*local=*/true);
+  }
+  const Settings::Mark after = settings.SetMark();
+  const catalog::Oid outer_role = session_.nested_role_;
+  if (routine.security_definer) session_.nested_role_ = routine.owner;
+  if (status.ok()) status = work();
+  session_.nested_role_ = outer_role;
+
+  // Going back leaves no entries for undo behind, however often the function is called. It is not
+  // possible if the function has changed other settings, which stay changed.
+  if (settings.SetMark() == after || !status.ok()) {
+    settings.RollbackTo(before);
+    return status;
+  }
+  for (size_t i = 0; i < outer_values.size(); ++i) {
+    SQL_RETURN_IF_ERROR(
+        session_.ChangeSetting(routine.settings[i].name, outer_values[i], /*local=*/true));
+  }
+  return {};
+}
+
+sql::SqlStatus CodeSession::InSubtransaction(const plpgsql::Work& work) {
+  TransactionBlock& block = session_.block_;
+  const size_t level = block.savepoints();
+  SQL_RETURN_IF_ERROR(block.BeginSubtransaction());
+  sql::SqlStatus status = work();
+  block.EndSubtransaction(status.ok());
+  if (!status.ok()) {
+    std::erase_if(session_.portals_, [level](const auto& entry) {
+      return entry.second.savepoints > level && !entry.second.committed;
+    });
+    if (block.has_ddl()) SQL_RETURN_IF_ERROR(session_.ExactCatalog().status());
+  }
+  for (auto& [name, portal] : session_.portals_)
+    portal.savepoints = std::min(portal.savepoints, level);
+  return status;
+}
+
+sql::SqlStatus CodeSession::EndTransaction(bool commit, bool chain) {
+  SQL_RETURN_IF_ERROR(session_.CancelStatus());
+  sql::SqlStatus status = session_.block_.StartNext(commit, chain, Catalog().get());
+  std::erase_if(session_.portals_,
+                [](const auto& entry) { return entry.second.cursor && !entry.second.committed; });
+  SQL_RETURN_IF_ERROR(std::move(status));
+  if (commit) {
+    has_committed_ = true;
+    session_.manager_->metrics().commits.Add();
+  } else {
+    session_.statement_catalog_ = session_.LatestCatalog();  // without the DDL that is undone
+  }
+  return {};
+}
+
+}  // namespace borealis::session

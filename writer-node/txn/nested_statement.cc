@@ -1,0 +1,54 @@
+#include "writer-node/txn/nested_statement.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace borealis::txn {
+
+NestedStatement::NestedStatement(Txn* txn, bool keeps_snapshot)
+    : txn_(*txn),
+      keeps_snapshot_(keeps_snapshot),
+      snapshot_(txn->snapshot_),
+      outer_snapshot_(txn->outer_snapshot_),
+      has_snapshot_(txn->has_snapshot_),
+      snapshot_strong_(txn->snapshot_strong_),
+      owns_snapshot_(txn->snapshot_statement_ == txn->statement_),
+      skipped_changed_(txn->skipped_changed_),
+      keep_snapshot_(std::exchange(txn->keep_snapshot_, keeps_snapshot ? 1 : 0)),
+      statement_start_(txn->statement_start_),
+      reads_(std::exchange(txn->statement_reads_, {})),
+      fetched_(std::exchange(txn->statement_fetched_, {})),
+      earlier_reads_(std::exchange(txn->reads_, {})),
+      earlier_fetched_(std::exchange(txn->fetched_, {})) {
+  if (has_snapshot_ && !outer_snapshot_) txn_.outer_snapshot_ = snapshot_;
+  // A snapshot that is there already is not the inner statement's own, which therefore cannot renew
+  // it.
+  ++txn_.statement_;
+}
+
+NestedStatement::~NestedStatement() {
+  txn_.keep_snapshot_ = keep_snapshot_;
+  txn_.outer_snapshot_ = outer_snapshot_;
+  if (!txn_.active()) return;
+  // The inner reads become part of the outer statement's, so that they go if that runs again.
+  txn_.EndStatementReads();
+  reads_.AddAll(std::exchange(txn_.reads_, std::move(earlier_reads_)), txn_.options_.reads_max);
+  fetched_.AddAll(std::exchange(txn_.fetched_, std::move(earlier_fetched_)),
+                  txn_.options_.reads_max);
+  txn_.statement_reads_ = std::move(reads_);
+  txn_.statement_fetched_ = std::move(fetched_);
+  txn_.statement_start_ = std::min(statement_start_, txn_.SetSavepoint());
+  txn_.skipped_changed_ = skipped_changed_;
+  ++txn_.statement_;
+  if (owns_snapshot_ && has_snapshot_) txn_.snapshot_statement_ = txn_.statement_;
+  if (txn_.options_.isolation != Isolation::kReadCommitted || (keeps_snapshot_ && !has_snapshot_))
+    return;
+  txn_.has_snapshot_ = has_snapshot_;
+  txn_.snapshot_strong_ = snapshot_strong_;
+  if (!has_snapshot_ || txn_.snapshot_ == snapshot_) return;
+  txn_.snapshot_ = snapshot_;
+  txn_.outer_snapshot_ =
+      outer_snapshot_ ? outer_snapshot_ : snapshot_;  // keeps its versions readable
+}
+
+}  // namespace borealis::txn
