@@ -89,3 +89,27 @@ GRANT SELECT ON big_spenders TO PUBLIC;
 REVOKE USAGE ON TYPE pair FROM PUBLIC;
 GRANT USAGE ON SEQUENCE z_ticket TO :reader;
 ALTER DEFAULT PRIVILEGES FOR ROLE :owner IN SCHEMA shop GRANT SELECT ON TABLES TO :reader;
+
+CREATE FUNCTION shop.net(gross numeric, rate numeric DEFAULT 0.2, VARIADIC tags text[] DEFAULT '{}') RETURNS numeric
+    LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE AS 'SELECT gross / (1 + rate)';
+CREATE FUNCTION customers(OUT id bigint, OUT email text) RETURNS SETOF record
+    LANGUAGE plpgsql STABLE SECURITY DEFINER COST 5 ROWS 7 SET search_path = shop, pg_temp
+    AS $$ BEGIN RETURN QUERY SELECT c.id::bigint, c.email::text FROM customer c; END $$;
+CREATE PROCEDURE tidy(INOUT n integer) LANGUAGE plpgsql AS $$ BEGIN COMMIT; END $$;
+CREATE FUNCTION shop.longer(text, text) RETURNS text LANGUAGE sql STRICT AS 'SELECT greatest($1, $2)';
+CREATE AGGREGATE longest(text) (SFUNC = shop.longer, STYPE = text, INITCOND = '');
+CREATE FUNCTION shop.touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$;
+CREATE TABLE price (gross numeric CHECK (shop.net(gross) > 0), seller name);
+CREATE VIEW net_price AS SELECT shop.net(gross, 0.1) AS net FROM price;
+CREATE TRIGGER touch BEFORE INSERT OR UPDATE OF gross ON price FOR EACH ROW WHEN (NEW.gross > 1)
+    EXECUTE FUNCTION shop.touch('a', 1);
+CREATE TRIGGER totals AFTER UPDATE ON price REFERENCING OLD TABLE o NEW TABLE n EXECUTE FUNCTION shop.touch();
+CREATE CONSTRAINT TRIGGER late AFTER DELETE ON price INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION shop.touch();
+ALTER TABLE price DISABLE TRIGGER totals, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE POLICY own ON price FOR UPDATE TO :reader USING (seller = CURRENT_USER) WITH CHECK (gross < 100);
+COMMENT ON FUNCTION customers IS 'All of them';
+COMMENT ON TRIGGER touch ON price IS 'Does nothing';
+COMMENT ON POLICY own ON price IS 'Sellers';
+REVOKE EXECUTE ON FUNCTION customers FROM PUBLIC;
+GRANT EXECUTE ON ALL PROCEDURES IN SCHEMA public TO :reader;
+ALTER FUNCTION shop.touch OWNER TO :owner;

@@ -4,8 +4,8 @@
 #include "common/sql/types/object_names.h"
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_expr_internal.h"
-#include "writer-node/catalog/privileges.h"
 #include "writer-node/binder/bind_routine.h"
+#include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/sql_types.h"
 
 namespace borealis::binder {

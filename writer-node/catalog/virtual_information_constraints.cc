@@ -46,7 +46,9 @@ void TableConstraints(RowMaker& rows) {
       rows.YesNo("nulls_distinct", !table.FindIndex(constraint.index)->nulls_not_distinct);
     };
     for (const ConstraintDescriptor& constraint : table.constraints) {
-      if (constraint.type != ConstraintType::kTrigger && constraint.type != ConstraintType::kExclusion) add(constraint.name, constraint);
+      if (constraint.type != ConstraintType::kTrigger &&
+          constraint.type != ConstraintType::kExclusion)
+        add(constraint.name, constraint);
     }
     for (const ColumnDescriptor& column : VisibleColumns(table)) {
       if (column.not_null) add(NotNullName(table, column), ConstraintDescriptor());
