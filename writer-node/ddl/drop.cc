@@ -99,12 +99,12 @@ bool MayLeaveDefaultsBehind(const catalog::CatalogSnapshot& catalog, const Objec
 // Those who still read the index see it at their snapshots, so one step is enough.
 SqlStatus DropIndexConcurrently(Context& c, const Object& index) {
   const TableId id = c.catalog().FindTableByOid(index.oid)->id;
-  SQL_RETURN_IF_ERROR(HoldForSteps(c, id));
-  return RunChangingStep(c, id, [&](Context& step) {
+  const Step drop = [&](Context& step) {
     const TablePtr table = step.catalog().FindTable(id);
     const bool gone = table == nullptr || IndexByOid(*table, index.part) == nullptr;
     return gone ? SqlStatus() : DropObjects(step, {index}, /*cascade=*/false);
-  });
+  };
+  return WithTableHeld(c, id, [&] { return RunChangingStep(c, id, drop); });
 }
 
 }  // namespace

@@ -65,7 +65,7 @@ SqlResult<Relation> OpenBuiltIndex(Context& c, const IndexBuild& build) {
   const TablePtr table = c.catalog().FindTable(build.table);
   const IndexDescriptor* index = table != nullptr ? IndexByOid(*table, build.index) : nullptr;
   if (index == nullptr) return SqlStatus("42704", "the index was dropped while it was being built");
-  SQL_RETURN_IF_ERROR(c.Translate(catalog::Catalog::UseTable(c.txn(), *table)));
+  SQL_RETURN_IF_ERROR(c.Translate(c.txn()->AddRead(catalog::TableKey(table->id))));
   return Relation{table, index->id, nullptr};
 }
 
@@ -200,7 +200,9 @@ SqlStatus RunIndexBuild(Context& c, const IndexBuild& build, catalog::IndexBuild
     SQL_ASSIGN_OR_RETURN(complete, VerifyUniqueIndex(c, build, progress));
   }
   progress->phase = "waiting for old snapshots";
-  return RunChangingStep(c, build.table, [&](Context& step) { return PublishIndex(step, build); });
+  // Writers maintain the index already, but must learn when it takes another one's place.
+  const Step publish = [&](Context& step) { return PublishIndex(step, build); };
+  return (build.replaces == 0 ? RunQuietStep : RunChangingStep)(c, build.table, publish);
 }
 
 }  // namespace

@@ -19,6 +19,17 @@ wire::LockKind LockModeOfCommand(const parser::AlterCommand& command) {
   return lets_read ? wire::LockKind::kShareRowExclusive : wire::LockKind::kAccessExclusive;
 }
 
+bool RunsInSteps(const parser::Statement& statement) {
+  using enum parser::StatementKind;
+  if (statement.kind == kCreateIndex) {
+    return static_cast<const parser::CreateIndexStmt&>(statement).concurrently;
+  }
+  if (statement.kind == kReindex) {
+    return static_cast<const parser::ReindexStmt&>(statement).concurrently;
+  }
+  return statement.kind == kDrop && static_cast<const parser::DropStmt&>(statement).concurrently;
+}
+
 }  // namespace
 
 std::optional<wire::LockKind> LockModeOf(const parser::Statement& statement) {
@@ -33,9 +44,7 @@ std::optional<wire::LockKind> LockModeOf(const parser::Statement& statement) {
     }
     return mode;
   }
-  if (kind == kCreateIndex && static_cast<const parser::CreateIndexStmt&>(statement).concurrently) {
-    return std::nullopt;
-  }
+  if (RunsInSteps(statement)) return std::nullopt;
   if (kind == kRefreshView && static_cast<const parser::RefreshViewStmt&>(statement).concurrently) {
     return LockKind::kExclusive;
   }
@@ -43,10 +52,8 @@ std::optional<wire::LockKind> LockModeOf(const parser::Statement& statement) {
       static_cast<const parser::RenameStmt&>(statement).object == parser::ObjectKind::kIndex) {
     return LockKind::kShareUpdateExclusive;
   }
-  const bool lets_read =
-      kind == kCreateIndex || kind == kReindex || kind == kCreateTable || kind == kAlterDomain ||
-      kind == kCreateSequence || kind == kAlterSequence ||
-      (kind == kDrop && static_cast<const parser::DropStmt&>(statement).concurrently);
+  const bool lets_read = kind == kCreateIndex || kind == kReindex || kind == kCreateTable ||
+                         kind == kAlterDomain || kind == kCreateSequence || kind == kAlterSequence;
   return lets_read ? LockKind::kShareRowExclusive : LockKind::kAccessExclusive;
 }
 

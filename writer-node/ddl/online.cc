@@ -68,18 +68,18 @@ bool IsUnvalidated(const ConstraintDescriptor* constraint) {
 SqlStatus CreateIndexConcurrently(Context& c, const parser::CreateIndexStmt& statement) {
   SQL_RETURN_IF_ERROR(c.host().RequireOwnTransaction("CREATE INDEX CONCURRENTLY"));
   SQL_ASSIGN_OR_RETURN(const TablePtr table, OpenTableToIndex(c, statement));
-  SQL_RETURN_IF_ERROR(HoldForSteps(c, table->id));
   const auto define = [&](Context& step) -> SqlResult<std::optional<IndexDescriptor>> {
     const TablePtr current = step.catalog().FindTable(table->id);
     if (current != nullptr) return DefineIndex(step, *current, statement);
     return SqlStatus("42P01", "relation " + Quoted(table->name) + " does not exist");
   };
-  return BuildConcurrently(c, {.table = table->id, .database = c.database()}, define);
+  return WithTableHeld(c, table->id, [&] {
+    return BuildConcurrently(c, {.table = table->id, .database = c.database()}, define);
+  });
 }
 
 SqlStatus ReindexConcurrently(Context& c, TableId table, IndexId only) {
   const TablePtr before = c.catalog().FindTable(table);
-  SQL_RETURN_IF_ERROR(HoldForSteps(c, table));
   for (const IndexDescriptor& index : before->secondary) {
     if (only && index.id != only) continue;
     if (index.is_exclusion()) {
@@ -96,9 +96,11 @@ SqlStatus ReindexConcurrently(Context& c, TableId table, IndexId only) {
                                  " concurrently, skipping");
       continue;
     }
-    SQL_RETURN_IF_ERROR(BuildConcurrently(
-        c, {.table = table, .database = c.database(), .replaces = index.oid},
-        [&](Context& step) { return DefineReplacement(step, table, index.oid); }));
+    SQL_RETURN_IF_ERROR(WithTableHeld(c, table, [&] {
+      return BuildConcurrently(
+          c, {.table = table, .database = c.database(), .replaces = index.oid},
+          [&](Context& step) { return DefineReplacement(step, table, index.oid); });
+    }));
   }
   return {};
 }
@@ -116,6 +118,7 @@ SqlResult<bool> ValidateBesideWriters(Context& c, const parser::AlterTableStmt& 
   SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(statement.table, true));
   if (!relation || relation.kind() != ObjectKind::kTable) return false;
   SQL_RETURN_IF_ERROR(c.RequireOwner(relation));
+  SQL_RETURN_IF_ERROR(c.Lock(*relation.table));
   const TableId id = relation.table->id;
   std::vector<Oid> wanted;
   for (const parser::AlterCommand& command : statement.commands) {
@@ -123,7 +126,6 @@ SqlResult<bool> ValidateBesideWriters(Context& c, const parser::AlterTableStmt& 
     if (!IsUnvalidated(constraint)) return false;
     wanted.push_back(constraint->oid);
   }
-  SQL_RETURN_IF_ERROR(HoldForSteps(c, id));
   SQL_RETURN_IF_ERROR(RunReadingStep(c, [&](Context& step) -> SqlStatus {
     const TablePtr table = step.catalog().FindTable(id);
     for (const Oid oid : wanted) {
@@ -140,7 +142,9 @@ SqlResult<bool> ValidateBesideWriters(Context& c, const parser::AlterTableStmt& 
     }
     return step.Put(&table);
   };
-  if (c.host().RequireOwnTransaction("").ok()) {
+  if (c.txn()->waits()) {
+    SQL_RETURN_IF_ERROR(mark(c));
+  } else if (c.host().RequireOwnTransaction("").ok()) {
     SQL_RETURN_IF_ERROR(RunChangingStep(c, id, mark));
   } else {
     SQL_RETURN_IF_ERROR(HoldOffWriters(c, id));
@@ -171,7 +175,7 @@ SqlStatus ResumeIndexBuild(Host& host, Oid index) {
     return ClaimIndexBuild(step, &*build);
   }));
   if (!build) return {};
-  SQL_RETURN_IF_ERROR(HoldForSteps(c, build->table));
+  // Without a session, a lock that it held would keep out its own steps. They notice other DDL.
   return FinishIndexBuild(c, *build, progress.get());
 }
 

@@ -2,10 +2,15 @@
 
 #include <memory>
 
+#include "writer-node/executor/executor.h"
+
 namespace borealis::ddl {
 namespace {
 
 constexpr int kStepConflictsMax = 100;
+// Writers queue behind a request for a strong lock, so it is withdrawn after this long. Each
+// further request waits twice as long, or overlapping writers could keep it out for ever.
+constexpr std::chrono::milliseconds kFirstLockAttempt{100};
 
 // Stands in for the statement's host, with a transaction of its own.
 class StepHost final : public Host {
@@ -18,8 +23,11 @@ class StepHost final : public Host {
     txn_->BeginStatement();
   }
 
-  SqlStatus Run(const Step& step, std::string_view text, bool commit) {
+  // `mode` is that of the lock on each table that the step changes.
+  SqlStatus Run(const Step& step, std::string_view text, bool commit,
+                wire::LockKind mode = wire::LockKind::kExclusive) {
     Context c(*this, text);
+    c.set_lock_mode(mode);
     SQL_RETURN_IF_ERROR(c.Refresh());
     SQL_RETURN_IF_ERROR(step(c));
     if (!commit) return {};
@@ -55,14 +63,48 @@ class StepHost final : public Host {
   std::unique_ptr<txn::Txn> txn_;
 };
 
+// Calls `attempt` with a lock timeout until that does not expire. Before each attempt it waits,
+// blocking nobody, for the writers that are there.
+SqlStatus BetweenWriters(Context& c, TableId table,
+                         const std::function<SqlStatus(std::chrono::milliseconds)>& attempt) {
+  const std::chrono::milliseconds limit = c.txn()->options().lock_timeout;
+  for (auto timeout = kFirstLockAttempt;; timeout *= 2) {
+    SQL_RETURN_IF_ERROR(CheckStepCancel(c));
+    SQL_RETURN_IF_ERROR(c.Translate(c.txn()->WaitForLockers(table, wire::LockKind::kExclusive)));
+    const bool last = limit.count() > 0 && timeout >= limit;
+    SqlStatus status = attempt(last ? limit : timeout);
+    const bool gave_way = status.sqlstate() == "55P03" || status.sqlstate() == "40P01";
+    if (last || !gave_way) return status;
+  }
+}
+
+// The lock comes before the step's snapshot, so the step sees all that its holders did.
+SqlStatus RunLockedStep(Context& c, TableId table, wire::LockKind mode,
+                        std::chrono::milliseconds timeout, const Step& step) {
+  for (int conflicts = 0;; ++conflicts) {
+    StepHost host(c);
+    host.txn()->set_lock_timeout(timeout);
+    const Status locked = host.txn()->LockTable(table, mode);
+    SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *host.txn(), &c.catalog()));
+    SqlStatus status = host.Run(step, c.options().text, /*commit=*/true, mode);
+    if (status.sqlstate() != "40001" || conflicts == kStepConflictsMax) return status;
+  }
+}
+
 }  // namespace
 
 SqlStatus CheckStepCancel(Context& c) {
   return c.host().functions() != nullptr ? c.host().functions()->CheckCancel() : SqlStatus();
 }
 
-SqlStatus HoldForSteps(Context& c, TableId table) {
-  return {};  // LOCKS
+// The lock is given up by a rollback: a commit with it would conflict with the steps.
+SqlStatus WithTableHeld(Context& c, TableId table, const std::function<SqlStatus()>& steps) {
+  const txn::Savepoint before = c.txn()->SetSavepoint();
+  SQL_RETURN_IF_ERROR(
+      c.Translate(c.txn()->LockTable(table, wire::LockKind::kShareUpdateExclusive)));
+  SQL_RETURN_IF_ERROR(steps());
+  c.txn()->RollbackTo(before);
+  return {};
 }
 
 SqlStatus RunStep(Context& c, const Step& step) {
@@ -74,15 +116,25 @@ SqlStatus RunReadingStep(Context& c, const Step& step) {
 }
 
 SqlStatus RunChangingStep(Context& c, TableId table, const Step& step) {
-  for (int conflicts = 0;; ++conflicts) {
-    SQL_RETURN_IF_ERROR(CheckStepCancel(c));
-    SqlStatus status = RunStep(c, step);  // LOCKS
-    if (status.sqlstate() != "40001" || conflicts == kStepConflictsMax) return status;
-  }
+  return BetweenWriters(c, table, [&](std::chrono::milliseconds timeout) {
+    return RunLockedStep(c, table, wire::LockKind::kExclusive, timeout, step);
+  });
+}
+
+SqlStatus RunQuietStep(Context& c, TableId table, const Step& step) {
+  if (!c.txn()->waits()) return RunChangingStep(c, table, step);
+  return RunLockedStep(c, table, wire::LockKind::kShareUpdateExclusive,
+                       c.txn()->options().lock_timeout, step);
 }
 
 SqlStatus HoldOffWriters(Context& c, TableId table) {
-  return {};  // LOCKS
+  const std::chrono::milliseconds limit = c.txn()->options().lock_timeout;
+  return BetweenWriters(c, table, [&](std::chrono::milliseconds timeout) {
+    c.txn()->set_lock_timeout(timeout);
+    const Status locked = c.txn()->LockTable(table, wire::LockKind::kExclusive);
+    c.txn()->set_lock_timeout(limit);
+    return c.Translate(locked);
+  });
 }
 
 }  // namespace borealis::ddl

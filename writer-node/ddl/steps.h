@@ -13,8 +13,9 @@ using Step = std::function<SqlStatus(Context&)>;
 // Fails once the statement is cancelled, and lets other sessions run.
 SqlStatus CheckStepCancel(Context& c);
 
-// Keeps other DDL off the table until the statement's transaction ends. Reads and writes go on.
-SqlStatus HoldForSteps(Context& c, TableId table);
+// Runs `steps` while the statement's transaction holds SHARE UPDATE EXCLUSIVE, which keeps other
+// DDL off the table and lets reads and writes go on.
+SqlStatus WithTableHeld(Context& c, TableId table, const std::function<SqlStatus()>& steps);
 
 // Runs a step in a new transaction, and commits it. Fails with 40001 if it loses.
 SqlStatus RunStep(Context& c, const Step& step);
@@ -23,6 +24,9 @@ SqlStatus RunReadingStep(Context& c, const Step& step);
 // Runs a step that changes the table's descriptor, as often as it takes. It runs at a moment when
 // no transaction is writing to the table, so that none fails on the change.
 SqlStatus RunChangingStep(Context& c, TableId table, const Step& step);
+// Does the same for a change that writers need not know of. Those that wait for locks do not notice
+// it, so it runs at once where they are the rule.
+SqlStatus RunQuietStep(Context& c, TableId table, const Step& step);
 // Waits for such a moment in the statement's own transaction, and holds writers off until that
 // ends.
 SqlStatus HoldOffWriters(Context& c, TableId table);

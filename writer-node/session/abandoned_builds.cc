@@ -18,7 +18,9 @@ constexpr env::Duration kBetweenBuildLooks = std::chrono::seconds(5);
 class BuildHost final : public ddl::Host, public sql::SessionContext {
  public:
   BuildHost(SessionManager& manager, catalog::Oid database)
-      : manager_(manager), database_(database), txn_(manager.services().txns->Begin({})) {
+      : manager_(manager),
+        database_(database),
+        txn_(manager.services().txns->Begin({.waits = true})) {
     txn_->BeginStatement();
   }
 
