@@ -25,11 +25,31 @@ struct LockRow {
   std::vector<int32_t> blockers;
 };
 
+// A recent conflict or long wait.
+struct ConflictRow {
+  struct Party {
+    std::optional<int32_t> pid;
+    std::string writer;  // empty if it is not known, like the other texts
+    std::string query;
+  };
+  int64_t time = 0;
+  std::string kind;
+  std::string database;
+  std::string schema;
+  std::string table;
+  std::string key;
+  int64_t waited_ms = 0;
+  Party own;
+  Party other;
+};
+
 class LockView {
  public:
   virtual ~LockView() = default;
   // Asks the leader, and all writers through it. Fails with 57P03 without one.
   virtual SqlResult<std::vector<LockRow>> Locks() = 0;
+  // Returns those that the current role may see, oldest first.
+  virtual SqlResult<std::vector<ConflictRow>> Conflicts() = 0;
 };
 
 inline SqlResult<std::vector<LockRow>> LocksOf(SessionContext* session) {

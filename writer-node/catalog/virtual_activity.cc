@@ -4,7 +4,6 @@
 
 #include "common/sql/datetime/time_zone.h"
 #include "common/sql/io.h"
-#include "common/sql/lock_view.h"
 #include "common/sql/session_context.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/virtual_schema.h"
@@ -140,21 +139,6 @@ void PgCursors(RowMaker& rows) {
   }
 }
 
-void PgLocks(RowMaker& rows) {
-  const auto locks = sql::LocksOf(rows.context().session);
-  if (!locks.ok()) return rows.Fail(locks.status());
-  for (const sql::LockRow& lock : *locks) {
-    rows.Add().Str("locktype", lock.type).Int("database", lock.database).Int("pid", lock.pid);
-    rows.Str("virtualtransaction", lock.transaction).Str("mode", lock.mode);
-    rows.Bool("granted", lock.granted).Bool("fastpath", false).Int("waitstart", lock.wait_started);
-    if (lock.relation != 0) rows.Int("relation", lock.relation);
-    if (!lock.advisory) continue;
-    const auto key = static_cast<uint64_t>(lock.advisory->key);
-    rows.Int("classid", static_cast<uint32_t>(key >> 32)).Int("objid", static_cast<uint32_t>(key));
-    rows.Int("objsubid", lock.advisory->two_keys ? 2 : 1);
-  }
-}
-
 // Serves pg_timezone_names and pg_timezone_abbrevs.
 void PgTimezones(RowMaker& rows) {
   const bool named = rows.Has("name");
@@ -205,7 +189,6 @@ std::vector<VirtualSource> ActivitySources() {
       {"pg_stat_database", PgStatDatabase},
       {"pg_prepared_statements", PgPreparedStatements},
       {"pg_cursors", PgCursors},
-      {"pg_locks", PgLocks},
       {"pg_timezone_names", PgTimezones},
       {"pg_timezone_abbrevs", PgTimezones},
   };

@@ -47,6 +47,7 @@ std::vector<VirtualSource> CodeSources();
 std::vector<VirtualSource> AccessSources();
 std::vector<VirtualSource> DependencySources();
 std::vector<VirtualSource> ActivitySources();
+std::vector<VirtualSource> LockSources();
 std::vector<VirtualSource> InformationTableSources();
 std::vector<VirtualSource> InformationConstraintSources();
 std::vector<VirtualSource> InformationPrivilegeSources();

@@ -15,6 +15,16 @@ namespace {
 // may take time in proportion to the catalog.
 constexpr size_t kSingleLookupsMax = 64;
 
+// The schema of these views is a name only: the system catalogs list neither it nor them, so that
+// tools which dump or compare schemas see nothing that PostgreSQL lacks.
+constexpr Oid kBorealisSchemaOid = 12950;
+constexpr VirtualShape kBorealisShapes[] = {
+    {12951, "conflicts",
+     "occurred_at:timestamptz kind:text datname:name schema_name:name table_name:name key:text "
+     "waited_ms:int8 pid:int4 writer:text query:text other_pid:int4 other_writer:text "
+     "other_query:text"},
+};
+
 sql::Datum ZeroOfType(const sql::TypeInfo& type) {
   if (type.kind == sql::DatumKind::kBool) return sql::Datum::Bool(false);
   if (type.kind == sql::DatumKind::kInt) return sql::Datum::Int(0);
@@ -28,6 +38,7 @@ VirtualEntry MakeVirtualEntry(const VirtualShape& shape, Oid schema, bool view) 
   auto table = std::make_shared<TableDescriptor>();
   table->oid = shape.oid;
   table->schema = schema == kPgCatalogSchemaOid ? "pg_catalog" : "information_schema";
+  if (schema == kBorealisSchemaOid) table->schema = "borealis";
   table->schema_oid = schema;
   table->name = shape.name;
   table->is_virtual = true;
@@ -57,7 +68,7 @@ VirtualEntry MakeVirtualEntry(const VirtualShape& shape, Oid schema, bool view) 
 }
 
 struct VirtualRegistry {
-  // The names of the two schemas' tables do not overlap.
+  // The names of the schemas' tables do not overlap.
   std::map<std::string, VirtualEntry, std::less<>> by_name;
   std::map<Oid, const VirtualEntry*> by_oid;
   std::vector<TablePtr> all;
@@ -67,10 +78,11 @@ struct VirtualRegistry {
     AddShapes(SystemViewShapes(), kPgCatalogSchemaOid, true);
     AddShapes(InformationSchemaShapes(), kInformationSchemaOid, true);
     for (const auto& [oid, entry] : by_oid) all.push_back(entry->table);
+    AddShapes(kBorealisShapes, kBorealisSchemaOid, true);
     for (const auto family :
          {RelationSources, TypeSources, RoutineSources, AccessSources, DependencySources,
-          ActivitySources, InformationTableSources, CodeSources, InformationConstraintSources,
-          InformationPrivilegeSources}) {
+          ActivitySources, LockSources, InformationTableSources, CodeSources,
+          InformationConstraintSources, InformationPrivilegeSources}) {
       for (const VirtualSource& source : family()) by_name.at(source.name).source = source;
     }
   }
@@ -107,7 +119,8 @@ std::string LookupKeyText(const sql::Datum& value) {
 }  // namespace
 
 TablePtr FindVirtualTable(std::string_view schema, std::string_view name) {
-  if (schema != "pg_catalog" && schema != "information_schema") return nullptr;
+  if (schema != "pg_catalog" && schema != "information_schema" && schema != "borealis")
+    return nullptr;
   const auto& tables = Registered().by_name;
   const auto it = tables.find(name);
   return it == tables.end() || it->second.table->schema != schema ? nullptr : it->second.table;

@@ -4,30 +4,14 @@
 
 #include "common/env/fiber.h"
 #include "common/locks/client.h"
+#include "writer-node/catalog/privileges.h"
+#include "writer-node/executor/executor.h"
+#include "writer-node/session/conflict_log.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/statement_context.h"
 
 namespace borealis::session {
 namespace {
-
-sql::SqlResult<std::vector<wire::LockMessage>> AskLeaderForLocks(StatementContext& context) {
-  constexpr std::chrono::milliseconds kCancelCheck{100};
-  locks::Client* const client = context.services().txns->storage()->lock_client();
-  if (client == nullptr) return sql::FeatureNotSupported("listing locks here");
-  env::FiberPromise<std::vector<wire::LockMessage>> promise(*context.services().loop);
-  auto future = promise.future();
-  const uint64_t list = client->List([promise](auto entries) { promise.Set(std::move(entries)); });
-  sql::SqlStatus status;
-  for (auto left = context.txn()->options().quorum_wait; status.ok(); left -= kCancelCheck) {
-    auto entries = future.GetFor(kCancelCheck);
-    if (entries.ok()) return *std::move(entries);
-    status = left <= kCancelCheck || entries.code() == Code::kCancelled
-                 ? sql::FromStatus(Unavailable("no leader listed the locks in time"))
-                 : context.functions().CheckCancel();
-  }
-  client->CancelList(list);
-  return status;
-}
 
 // Returns false for a table that is not committed yet, or is gone.
 bool NameLockedTable(const catalog::CatalogSnapshot& catalog, TableId id, sql::LockRow* row) {
@@ -51,10 +35,60 @@ std::optional<int32_t> PidOfLockSession(uint64_t session) {
   return session <= INT32_MAX ? std::optional(static_cast<int32_t>(session)) : std::nullopt;
 }
 
+constexpr char kHiddenFromRole[] = "<insufficient privilege>";
+
+bool MaySeeRole(const catalog::RoleAccess& access, catalog::Oid role) {
+  return access.HasPrivilegesOf(role) || access.HasPrivilegesOf(catalog::kReadAllStatsRoleOid);
+}
+
+sql::ConflictRow::Party ShowParty(const ConflictParty& party, const catalog::RoleAccess& access) {
+  if (party.pid == 0) return {std::nullopt, party.writer, ""};
+  return {party.pid, party.writer, MaySeeRole(access, party.role) ? party.query : kHiddenFromRole};
+}
+
+// A key is data of the table, so it needs the right to read all rows.
+void ShowConflictTable(const ConflictRecord& record, const catalog::CatalogSnapshot& database,
+                       catalog::Oid role, sql::ConflictRow* row) {
+  const catalog::TablePtr table = database.FindTable(TableId(record.table));
+  if (table == nullptr) return;
+  row->schema = table->schema;
+  row->table = table->name;
+  if (record.key.empty()) return;
+  const catalog::RoleAccess access(database, role);
+  const bool reads = (access.On(*table) & catalog::kSelectPrivilege) != 0 &&
+                     (!table->row_security || access.superuser());
+  row->key =
+      reads ? executor::DescribeKey(*table, IndexId(record.index), record.key) : kHiddenFromRole;
+}
+
 }  // namespace
 
+sql::SqlResult<std::vector<wire::LockMessage>> ListLocks(
+    storage_client::Storage* storage, std::chrono::milliseconds timeout,
+    const std::function<sql::SqlStatus()>& check_cancel) {
+  constexpr std::chrono::milliseconds kCancelCheck{100};
+  locks::Client* const client = storage->lock_client();
+  if (client == nullptr) return sql::FeatureNotSupported("listing locks here");
+  env::FiberPromise<std::vector<wire::LockMessage>> promise(env::CurrentFiberLoop());
+  auto future = promise.future();
+  const uint64_t list = client->List([promise](auto entries) { promise.Set(std::move(entries)); });
+  sql::SqlStatus status;
+  for (auto left = timeout; status.ok(); left -= kCancelCheck) {
+    auto entries = future.GetFor(kCancelCheck);
+    if (entries.ok()) return *std::move(entries);
+    status = left <= kCancelCheck || entries.code() == Code::kCancelled
+                 ? sql::FromStatus(Unavailable("no leader listed the locks in time"))
+                 : check_cancel();
+  }
+  client->CancelList(list);
+  return status;
+}
+
 sql::SqlResult<std::vector<sql::LockRow>> LockViews::Locks() {
-  SQL_ASSIGN_OR_RETURN(const auto entries, AskLeaderForLocks(*lock_context_));
+  SQL_ASSIGN_OR_RETURN(const auto entries,
+                       ListLocks(lock_context_->services().txns->storage(),
+                                 lock_context_->txn()->options().quorum_wait,
+                                 [this] { return lock_context_->functions().CheckCancel(); }));
   const catalog::SnapshotPtr catalog = lock_context_->services().catalog->Latest();
   const int64_t now = lock_context_->functions().ClockTimestamp();
   std::vector<sql::LockRow> rows;
@@ -77,6 +111,28 @@ sql::SqlResult<std::vector<sql::LockRow>> LockViews::Locks() {
       row.blockers.push_back(PidOfLockSession(blocker).value_or(0));
     }
     rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+sql::SqlResult<std::vector<sql::ConflictRow>> LockViews::Conflicts() {
+  constexpr int64_t kMicrosFrom1970To2000 = 946'684'800'000'000;
+  SQL_ASSIGN_OR_RETURN_BASE(const auto records, lock_context_->manager().conflicts().Collect());
+  const catalog::SnapshotPtr catalog = lock_context_->services().catalog->Latest();
+  const catalog::Oid role = lock_context_->current_role();
+  const catalog::RoleAccess access(*catalog, role);
+  std::vector<sql::ConflictRow> rows;
+  for (const ConflictRecord& record : records) {
+    const catalog::SnapshotPtr database = catalog->ForDatabase(record.database);
+    if (!MaySeeRole(access, record.own.role) || !database->database_exists()) continue;
+    sql::ConflictRow& row = rows.emplace_back();
+    row.time = record.time - kMicrosFrom1970To2000;
+    row.kind = record.kind;
+    row.database = database->database().name;
+    row.waited_ms = record.waited_ms;
+    row.own = ShowParty(record.own, access);
+    row.other = ShowParty(record.other, access);
+    ShowConflictTable(record, *database, role, &row);
   }
   return rows;
 }

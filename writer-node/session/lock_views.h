@@ -1,13 +1,22 @@
-// Implements pg_locks and pg_blocking_pids for a session.
+// Implements pg_locks, pg_blocking_pids and borealis.conflicts for a session.
 #pragma once
 
+#include <chrono>
+#include <functional>
 #include <vector>
 
 #include "common/sql/lock_view.h"
+#include "common/wire/lock_messages.h"
+#include "writer-node/storage_client/storage.h"
 
 namespace borealis::session {
 
 class StatementContext;
+
+// Asks the leader for all table locks and waits. Blocks, and calls `check_cancel` meanwhile.
+sql::SqlResult<std::vector<wire::LockMessage>> ListLocks(
+    storage_client::Storage* storage, std::chrono::milliseconds timeout,
+    const std::function<sql::SqlStatus()>& check_cancel);
 
 class LockViews : public sql::LockView {
  public:
@@ -15,6 +24,7 @@ class LockViews : public sql::LockView {
   explicit LockViews(StatementContext* context) : lock_context_(context) {}
 
   sql::SqlResult<std::vector<sql::LockRow>> Locks() override;
+  sql::SqlResult<std::vector<sql::ConflictRow>> Conflicts() override;
 
  private:
   StatementContext* const lock_context_;

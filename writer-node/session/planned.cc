@@ -217,6 +217,7 @@ sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& 
   SQL_RETURN_IF_ERROR(CancelStatus());
   txn::Txn* txn = block_.txn();
   statement_catalog_ = choice->snapshot;
+  if (!plan->read_only) last_change_ = last_query_;
   const txn::Savepoint savepoint = txn->SetSavepoint();
   executor::ExecContext context = MakeExecContext(choice->snapshot, &portal->params, auto_commit);
   context.profile = portal->profile;

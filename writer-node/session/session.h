@@ -98,6 +98,9 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   bool logged_in() const { return slot_taken_; }
   int32_t pid() const { return pid_; }
   catalog::ActivityRow Activity();
+  catalog::Oid login_role() const { return role_oid_; }
+  // Returns the beginning of its last statement that changed or locked rows.
+  const std::string& last_change() const { return last_change_; }
 
  private:
   using SqlStatus = sql::SqlStatus;
@@ -457,6 +460,7 @@ class Session final : public sql::SessionContext, private StatementContext, publ
   catalog::VirtualContext virtual_tables_;
   env::WallTime session_started_;
   env::WallTime state_changed_;
+  std::string last_change_;
   std::string last_query_;
   std::optional<int64_t> last_query_id_;
   env::MonotonicTime idle_since_;  // of the last ReadyForQuery

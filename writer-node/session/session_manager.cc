@@ -4,6 +4,7 @@
 
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/session/cluster_view.h"
+#include "writer-node/session/conflict_log.h"
 #include "writer-node/session/notification_hub.h"
 #include "writer-node/session/session.h"
 
@@ -45,7 +46,8 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
       notifications_(std::make_unique<NotificationHub>(services_.txns->storage())),
       mock_secret_(services.random->FillBytes(kMockSecretBytes)),
       registry_(metrics),
-      fibers_(*services.loop) {
+      fibers_(*services.loop),
+      conflicts_(std::make_unique<ConflictLog>(this)) {
   sessions_gauge_ = metrics.AddCallback("borealis_session_sessions", "Sessions that are logged in.",
                                         {}, [this] { return static_cast<double>(logged_in_); });
 }
@@ -184,6 +186,7 @@ void SessionManager::Stop() {
   stopping_ = true;
   for (auto& [pid, session] : sessions_) session->Terminate();
   fibers_.Wait();
+  conflicts_->Stop();
 }
 
 }  // namespace borealis::session

@@ -30,6 +30,7 @@ class Peers;
 namespace borealis::session {
 
 class ClusterView;
+class ConflictLog;
 class NotificationHub;
 class Session;
 
@@ -123,6 +124,7 @@ class SessionManager {
   bool IsReadOnly(int32_t pid) const { return read_only_.contains(pid); }
   obs::Histogram& recent_commits() { return *recent_commits_; }
   ClusterView& cluster() { return *cluster_; }
+  ConflictLog& conflicts() { return *conflicts_; }
   NotificationHub& notifications() { return *notifications_; }
   const Bytes& mock_secret() const { return mock_secret_; }
 
@@ -155,6 +157,7 @@ class SessionManager {
   std::shared_ptr<const ServerDefaults> defaults_;
   std::unique_ptr<obs::Histogram> recent_commits_ = std::make_unique<obs::Histogram>();
   env::FiberGroup fibers_;
+  const std::unique_ptr<ConflictLog> conflicts_;
 };
 
 }  // namespace borealis::session
