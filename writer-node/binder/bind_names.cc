@@ -176,7 +176,13 @@ catalog::TablePtr Binder::FindTable(const parser::RelationName& name) {
 }
 
 catalog::TablePtr Binder::RequireTable(const parser::RelationName& name) {
-  if (auto table = FindTable(name)) return table;
+  if (auto table = FindTable(name)) {
+    if (table->persistence == catalog::Persistence::kTemporary && table->has_storage() &&
+        table->schema != options_.temp_schema) {
+      Fail("0A000", "cannot access temporary tables of other sessions");
+    }
+    return table;
+  }
   const std::string text = name.schema.empty() ? name.name : name.schema + "." + name.name;
   const std::vector<std::string> schemas =
       name.schema.empty() ? path_ : std::vector<std::string>{name.schema};

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/txn/local_tables.h"
 
 namespace borealis::catalog {
 namespace {
@@ -313,6 +314,10 @@ Status Ddl::Remove(const CollationDescriptor& collation) {
 // ---- relations
 
 Status Ddl::NoteDropped(TableId table, IndexId index) {
+  if (catalog_->manager()->local_tables().Holds(table)) {
+    return txn_->Delete(wire::MakeKeyPrefix(wire::Keyspace::kUser, table, index),
+                        AccessKind::kWriteUnchecked);
+  }
   return txn_->Put(DroppedKey({table, index}), EncodeDropped(), AccessKind::kUpdate);
 }
 
@@ -329,6 +334,9 @@ Status Ddl::Put(TableDescriptor* table) {
   } else {
     RETURN_IF_ERROR(AssignOid(&table->row_type_oid));
     RETURN_IF_ERROR(AssignOid(&table->row_array_oid));
+    if (table->persistence == Persistence::kTemporary) {
+      catalog_->manager()->local_tables().Add(table->id, txn_);
+    }
   }
   if (!table->view.sql.empty()) RETURN_IF_ERROR(AssignOid(&table->view.rule_oid));
   if (table->has_primary_key()) RETURN_IF_ERROR(AssignOid(&table->primary.oid));

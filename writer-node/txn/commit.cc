@@ -1,6 +1,7 @@
 // From a transaction's accesses to its commit request, and from the verdict to its result.
 #include <algorithm>
 
+#include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
 #include "writer-node/txn/write_buffer.h"
@@ -8,7 +9,8 @@
 namespace borealis::txn {
 
 bool Txn::needs_certification() const {
-  return buffer_->needs_certification() || (locker_ != nullptr && locker_->HoldsDdlLock());
+  return manager_->local_tables().NeedsLog(*buffer_) ||
+         (locker_ != nullptr && locker_->HoldsDdlLock());
 }
 
 bool Txn::has_writes() const {
@@ -46,6 +48,7 @@ void Txn::AddAccesses(ByteView key, const KeyAccess& access, wire::RequestBuilde
 
 void Txn::BuildRequest(wire::RequestBuilder* builder) const {
   for (WriteBuffer::Cursor own(*buffer_); own.Next();) {
+    if (manager_->local_tables().Holds(own.key())) continue;
     AddAccesses(own.key(), own.access(), builder, builder);
   }
   AddReadSet(builder);
@@ -138,6 +141,7 @@ Result<CommitResult> Txn::Commit() {
   // lost certification would be run again, and might happen twice.
   failure_ = FailureKind::kNone;
   if (!needs_certification() && buffer_->status().ok()) {
+    manager_->local_tables().Apply(*buffer_, workspace());
     Rollback();
     return CommitResult{};
   }
@@ -155,7 +159,10 @@ Result<CommitResult> Txn::Commit() {
   }
   const Result<CommitResult> result =
       buffer_->bytes() > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
-  if (result.ok()) CountWrites();
+  if (result.ok()) {
+    CountWrites();
+    manager_->local_tables().Apply(*buffer_, workspace());
+  }
   if (result.ok() && options_.session != 0 && manager_->observer_ != nullptr) {
     manager_->observer_->OnCommit(options_.session, *result);
   }

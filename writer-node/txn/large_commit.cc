@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "common/env/fiber.h"
+#include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/txn.h"
 #include "writer-node/txn/write_buffer.h"
 
@@ -83,6 +84,7 @@ Status Txn::CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) c
     return more;
   };
   for (WriteBuffer::Cursor own(*buffer_); own.Next();) {
+    if (manager_->local_tables().Holds(own.key())) continue;
     AddAccesses(own.key(), own.access(), IsSystem(own.key()) ? rest : &chunk, rest);
     if (!pacer.IsFull(chunk) && chunk.encoded_bytes() < options_.chunk_bytes) continue;
     ASSIGN_OR_RETURN(const bool more, flush());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/env/give_way.h"
+#include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
 #include "writer-node/txn/write_buffer.h"
@@ -48,7 +49,7 @@ bool Txn::waits() const {
 }
 
 bool Txn::WaitsFor(ByteView key) const {
-  return waits() && IsRowKey(key);
+  return waits() && IsRowKey(key) && !manager_->local_tables().Holds(key);
 }
 
 env::Duration Txn::lock_wait() const {
@@ -128,7 +129,8 @@ bool Txn::HoldsDdlLock(TableId table) const {
 // The session has locked the tables that the statement names. This is for those that it reaches by
 // foreign keys. If it had to wait, the table's definition may have changed.
 Status Txn::LockTableOf(ByteView key, LockKind mode) {
-  if (options_.session == 0 || !IsRowKey(key)) return Status::Ok();
+  if (options_.session == 0 || !IsRowKey(key) || manager_->local_tables().Holds(key))
+    return Status::Ok();
   return LockReachedTable(wire::LockedTable(key), mode);
 }
 

@@ -4,6 +4,7 @@
 
 #include "common/env/fiber.h"
 #include "writer-node/txn/in_slices.h"
+#include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
 #include "writer-node/txn/write_buffer.h"
 
@@ -548,6 +549,7 @@ void Txn::Rollback() {
 void Txn::End(Version committed) {
   active_ = false;
   manager_->active_.erase(this);
+  manager_->local_tables().OnEnd(this);
   std::erase(manager_->implicit_holders_, this);
   if (locker_ != nullptr) locker_->set_committed(committed);
   locker_.reset();

@@ -48,6 +48,7 @@ class Workspace;
 
 namespace borealis::txn {
 
+class LocalTables;
 class Locker;
 class WriteBuffer;
 struct KeyAccess;
@@ -516,6 +517,7 @@ class TxnManager : public storage_client::StreamObserver {
 
   storage_client::Storage* storage() { return storage_; }
   buffer_pool::Reader* reader() { return reader_; }
+  LocalTables& local_tables() { return *local_tables_; }
   // Sets where transactions that begin from here on spill. Without it they stay in memory.
   void set_workspace(spill::Workspace* workspace) { workspace_ = workspace; }
   spill::Workspace* workspace() const { return workspace_; }
@@ -548,7 +550,8 @@ class TxnManager : public storage_client::StreamObserver {
   void Release(env::Loop* loop, std::unique_ptr<LockTable::Owner> owner, Version committed,
                const TxnId& txn);
   storage_client::Storage* const storage_;
-  buffer_pool::Reader* const reader_;
+  const std::unique_ptr<LocalTables> local_tables_;
+  buffer_pool::Reader* const reader_;  // local_tables_, in front of the reader that was given
   spill::Workspace* workspace_;
   TxnObserver* observer_ = nullptr;
   LockTable locks_;

@@ -3,6 +3,7 @@
 #include "common/env/fiber.h"
 #include "writer-node/spill/workspace.h"
 #include "writer-node/txn/in_slices.h"
+#include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/txn.h"
 #include "writer-node/txn/write_buffer.h"
 
@@ -24,7 +25,8 @@ Bytes WriterKey(Incarnation incarnation) {
 TxnManager::TxnManager(storage_client::Storage* storage, buffer_pool::Reader* reader,
                        SnapshotLimits limits)
     : storage_(storage),
-      reader_(reader),
+      local_tables_(std::make_unique<LocalTables>(reader)),
+      reader_(local_tables_.get()),
       workspace_(spill::Workspace::InMemory()),
       limits_(limits) {
   storage_->AddObserver(this);
