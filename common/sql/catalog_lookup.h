@@ -68,6 +68,9 @@ class CatalogLookup {
  public:
   virtual ~CatalogLookup() = default;
 
+  // Returns "schema." if the extension is in a schema that is not on the search path, else "".
+  virtual std::string QualifierOfExtension(std::string_view extension) { return ""; }
+
   // Returns the user-defined routines that a name can mean. `args` may be null.
   virtual std::vector<uint32_t> FindRoutines(const std::vector<std::string>& name,
                                              const std::vector<uint32_t>* args) {

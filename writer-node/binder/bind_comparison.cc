@@ -141,7 +141,13 @@ ExprPtr Binder::BindOperatorExpr(const parser::OperatorExpr& op, Scope* scope, C
     const std::string& schema = op.name[op.name.size() - 2];
     if (catalog_.FindSchema(schema) == nullptr)
       Fail("3F000", "schema \"" + schema + "\" does not exist", op.location);
-    Fail("42883", "operator does not exist: " + parser::NameText(op.name), op.location);
+    // Only extensions bring operators into other schemas.
+    bool has_extension = false;
+    for (const auto& [oid, extension] : binder.catalog_.extensions()) {
+      has_extension |= binder.catalog_.FindSchemaByOid(extension->schema_oid)->name == schema;
+    }
+    if (!has_extension)
+      Fail("42883", "operator does not exist: " + parser::NameText(op.name), op.location);
   }
   if (op.left != nullptr) {
     return BindComparison(*this, op.name.back(), *op.left, *op.right, scope, clause, op.location);

@@ -180,7 +180,9 @@ std::string Definitions::IndexKeyOptions(const catalog::TableDescriptor& table,
   const auto* standard =
       catalog::FindOperatorClassEntry(*catalog_, index.method, "", column.type_oid);
   if (!key.opclass.empty() && (standard == nullptr || standard->name != key.opclass)) {
-    text += " " + sql::QuoteIdentifier(key.opclass);
+    const bool trigram = key.opclass.ends_with("_trgm_ops");
+    text += " " + (trigram ? session_->Catalog()->QualifierOfExtension("pg_trgm") : "") +
+            sql::QuoteIdentifier(key.opclass);
   }
   if (key.descending) text += " DESC";
   if (key.descending != key.nulls_first) text += key.nulls_first ? " NULLS FIRST" : " NULLS LAST";

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/sql/collation.h"
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/functions_internal.h"
 #include "common/sql/system/display_names.h"
 #include "common/sql/user_types.h"
@@ -243,9 +244,13 @@ void ExprPrinter::PrintCall(const sql::Expr& call) {
   const sql::Function& function = *call.function;
   // The function behind an operator can be called by its name too.
   if (!function.op.empty() && !SourceAt(call).starts_with(std::string(function.name) + "(")) {
-    if (call.args.size() == 2) return PrintInfix(call, function.op);
+    const std::string schema =
+        session_->Catalog()->QualifierOfExtension(sql::ExtensionOfFunction(function.name));
+    std::string op(function.op);
+    if (!schema.empty()) op = "OPERATOR(" + schema + op + ")";
+    if (call.args.size() == 2) return PrintInfix(call, op);
     Open();
-    out_ += std::string(function.op) + " ";
+    out_ += op + " ";
     PrintOperand(*call.args[0], call);
     return Close();
   }

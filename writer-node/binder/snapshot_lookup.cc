@@ -226,6 +226,15 @@ sql::SqlResult<OptionalText> Present(sql::SqlResult<std::string> text) {
 
 }  // namespace
 
+std::string SnapshotLookup::QualifierOfExtension(std::string_view extension) {
+  const catalog::ExtensionPtr found = snapshot_()->FindExtension(extension);
+  if (found == nullptr) return "";
+  const std::string schema = snapshot_()->FindSchemaByOid(found->schema_oid)->name;
+  return std::ranges::count(session_->SearchPath(true), schema) > 0
+             ? ""
+             : sql::QuoteIdentifier(schema) + ".";
+}
+
 std::optional<ObjectName> SnapshotLookup::NameOf(ObjectClass kind, uint32_t oid) {
   std::optional<ObjectName> found = StoredName(*snapshot_(), kind, oid);
   if (!found) return BuiltinName(kind, oid);

@@ -22,6 +22,7 @@ class SnapshotLookup final : public sql::CatalogLookup {
   SnapshotLookup(sql::SessionContext* session, std::function<catalog::SnapshotPtr()> snapshot)
       : session_(session), snapshot_(std::move(snapshot)) {}
 
+  std::string QualifierOfExtension(std::string_view extension) override;
   std::optional<sql::ObjectName> NameOf(sql::ObjectClass kind, uint32_t oid) override;
   std::optional<uint32_t> Find(sql::ObjectClass kind,
                                const std::vector<std::string>& name) override;

@@ -3,10 +3,27 @@
 #include <algorithm>
 #include <vector>
 
+#include "writer-node/catalog/native_extensions.h"
+
 namespace borealis::catalog {
+namespace {
+
+BuiltinExtension Native(std::string_view name, std::string_view version, std::string_view comment) {
+  return {name, version, comment, NativeExtensionScript(name)};
+}
+
+}  // namespace
 
 std::span<const BuiltinExtension> BuiltinExtensions() {
   static const auto* const extensions = new std::vector<BuiltinExtension>{
+      {"btree_gin", "1.3", "operator classes of scalar types for GIN"},
+      {"btree_gist", "1.7", "operator classes of scalar types for GiST"},
+      Native("citext", "1.6", "text that is compared without regard to case"),
+      Native("hstore", "1.8", "sets of keys with values"),
+      Native("pg_trgm", "1.6", "similarity of texts by trigrams"),
+      Native("pgcrypto", "1.3", "digests, password hashes and random values"),
+      Native("unaccent", "1.1", "removal of accents"),
+      Native("uuid-ossp", "1.1", "generators of UUIDs"),
       {"pg_stat_statements", "1.10",
        "track planning and execution statistics of all SQL statements executed"},
       {"pg_tle", "1.4.0", "Trusted Language Extensions for PostgreSQL", kPgTleScript, kTleSchema,

@@ -6,6 +6,7 @@
 
 #include "common/sql/collation.h"
 #include "common/sql/user_types.h"
+#include "writer-node/catalog/native_extensions.h"
 
 namespace borealis::catalog {
 namespace {
@@ -76,7 +77,7 @@ class SqlTypeBuilder {
 
 std::optional<sql::Type> FindNamedSqlType(const CatalogSnapshot& catalog, std::string_view schema,
                                           std::string_view name) {
-  if (const sql::TypeInfo* builtin = schema == "pg_catalog" ? sql::FindType(name) : nullptr) {
+  if (const sql::TypeInfo* builtin = FindBuiltinType(catalog, schema, name)) {
     return sql::Type{builtin->oid, -1};
   }
   if (const TypePtr type = catalog.FindType(schema, name)) return FindSqlType(catalog, type->oid);

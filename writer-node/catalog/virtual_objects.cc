@@ -4,7 +4,9 @@
 #include <cmath>
 
 #include "common/sql/collation.h"
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/io.h"
+#include "writer-node/catalog/native_extensions.h"
 #include "writer-node/catalog/statistics.h"
 #include "writer-node/catalog/virtual_tables.h"
 
@@ -200,7 +202,15 @@ RelationEstimate EstimateRelation(const CatalogSnapshot& catalog, const Relation
 }
 
 std::optional<TypeEntry> FindTypeEntry(const CatalogSnapshot& catalog, Oid oid) {
-  if (const sql::TypeInfo* info = sql::FindType(oid)) return BuiltinTypeEntry(*info);
+  if (const sql::TypeInfo* info = sql::FindType(oid)) {
+    TypeEntry entry = BuiltinTypeEntry(*info);
+    if (sql::ExtensionOfType(oid).empty()) return entry;
+    const ExtensionPtr extension = catalog.FindExtension(sql::ExtensionOfType(oid));
+    if (extension == nullptr) return std::nullopt;
+    entry.schema_oid = extension->schema_oid;
+    entry.schema = catalog.FindSchemaByOid(extension->schema_oid)->name;
+    return entry;
+  }
   TypeEntry entry;
   if (const TypePtr type = catalog.FindTypeByOid(oid)) {
     entry = StoredTypeEntry(catalog, *type);
@@ -214,12 +224,8 @@ std::optional<TypeEntry> FindTypeEntry(const CatalogSnapshot& catalog, Oid oid) 
 
 std::optional<TypeEntry> FindTypeEntry(const CatalogSnapshot& catalog, std::string_view schema,
                                        std::string_view name) {
-  if (schema == "pg_catalog") {
-    for (const sql::TypeInfo& info : sql::AllTypes()) {
-      if (info.name == name) return BuiltinTypeEntry(info);
-    }
-    return std::nullopt;
-  }
+  const sql::TypeInfo* builtin = FindBuiltinType(catalog, schema, name);
+  if (builtin != nullptr && builtin->name == name) return FindTypeEntry(catalog, builtin->oid);
   if (auto entry = NamedUserType(catalog, schema, name)) return entry;
   if (!name.starts_with('_')) return std::nullopt;
   const std::optional<TypeEntry> element = NamedUserType(catalog, schema, name.substr(1));

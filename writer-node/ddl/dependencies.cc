@@ -4,6 +4,7 @@
 #include <iterator>
 #include <tuple>
 
+#include "common/sql/extensions/extension_types.h"
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/indexes.h"
@@ -39,6 +40,8 @@ class DependentFinder {
     } else if (object.kind == Kind::kType) {
       const TypeDescriptor& t = *catalog_.FindTypeByOid(object.oid);
       OfReferent({Reference::Kind::kType, t.schema, t.name, t.oid, t.array_oid});
+    } else if (object.kind == Kind::kExtension) {
+      OfExtension(*catalog_.FindExtensionByOid(object.oid));
     } else if (object.kind == Kind::kCollation) {
       const catalog::CollationDescriptor& c = *catalog_.FindCollationByOid(object.oid);
       OfReferent({Reference::Kind::kCollation, c.schema, c.name, c.oid});
@@ -145,6 +148,25 @@ class DependentFinder {
         return r.Is(key.collation) || r.In(key.expression_sql);
       });
       if (in_key || r.In(index.predicate_sql)) Add({Kind::kIndex, table.oid, index.oid});
+    }
+  }
+
+  // Finds the users of its types and operator classes, which are built in and so are no members.
+  void OfExtension(const catalog::ExtensionDescriptor& extension) {
+    const std::string& schema = catalog_.FindSchemaByOid(extension.schema_oid)->name;
+    const sql::TypeInfo* type = sql::FindType(std::string_view(extension.name));
+    if (type != nullptr && sql::ExtensionOfType(type->oid) == extension.name) {
+      OfReferent({Reference::Kind::kType, schema, extension.name, type->oid, type->array});
+    }
+    if (extension.name != "pg_trgm") return;
+    const auto is_trigram = [](const IndexColumn& key) {
+      return key.opclass.ends_with("_trgm_ops");
+    };
+    for (const auto& [id, table] : catalog_.tables()) {
+      for (const IndexDescriptor& index : table->secondary) {
+        if (std::ranges::any_of(index.columns, is_trigram))
+          Add({Kind::kIndex, table->oid, index.oid}, false);
+      }
     }
   }
 

@@ -5,6 +5,7 @@
 
 #include "common/sql/io.h"
 #include "common/sql/user_types.h"
+#include "writer-node/catalog/native_extensions.h"
 #include "writer-node/parser/deparse.h"
 #include "writer-node/parser/parser.h"
 
@@ -24,7 +25,7 @@ bool ExistsIn(const catalog::CatalogSnapshot& catalog, const std::string& schema
   }
   if (r.kind == Reference::Kind::kCollation)
     return catalog.FindCollation(schema, r.name) != nullptr;
-  if (schema == "pg_catalog") return sql::FindType(std::string_view(r.name)) != nullptr;
+  if (catalog::FindBuiltinType(catalog, schema, r.name) != nullptr) return true;
   return catalog.FindType(schema, r.name) != nullptr ||
          catalog.FindTable(schema, r.name) != nullptr;
 }

@@ -21,4 +21,10 @@ inline std::string_view ExtensionOfType(TypeOid type) {
   return type == oid::kHstore || type == oid::kHstoreArray ? "hstore" : "";
 }
 
+// Returns the extension that a function of the registry belongs to; empty if none.
+inline std::string_view ExtensionOfFunction(std::string_view name) {
+  const size_t dot = name.find('.');
+  return name.substr(0, dot == std::string_view::npos ? 0 : dot);
+}
+
 }  // namespace borealis::sql

@@ -1,5 +1,6 @@
 #include "common/sql/system/display_names.h"
 
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/io.h"
 #include "common/sql/types/object_names.h"
 
@@ -27,7 +28,9 @@ std::string DisplayName(const ObjectName& name) {
 }
 
 std::string DisplayType(CatalogLookup* catalog, TypeOid type, int32_t typmod) {
-  if (catalog == nullptr || type < kFirstCreatedTypeOid) return FormatType(type, typmod);
+  if (catalog == nullptr || (type < kFirstCreatedTypeOid && ExtensionOfType(type).empty())) {
+    return FormatType(type, typmod);
+  }
   const auto rows = catalog->Select("pg_type", "oid", type, {"typelem"});
   if (!rows.ok() || rows->empty()) return "???";
   const auto element = static_cast<TypeOid>(std::stoul(rows->front()[0].value_or("0")));

@@ -5,6 +5,7 @@
 
 #include "common/sql/catalog_lookup.h"
 #include "common/sql/collation.h"
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/search/configuration.h"
 #include "common/sql/session_context.h"
 #include "common/sql/type_functions.h"
@@ -111,7 +112,7 @@ SqlResult<uint32_t> FindTypeByText(std::string_view text, const IoContext& io) {
     if (!name.ok()) return SqlStatus("42601", "invalid type name \"" + std::string(text) + "\"");
     const TypeInfo* info =
         IsBuiltinName(*name) ? FindType(std::string_view(name->back())) : nullptr;
-    if (info != nullptr) {
+    if (info != nullptr && ExtensionOfType(info->oid).empty()) {
       type = info->oid;
     } else if (CatalogLookup* catalog = LookupOf(io)) {
       SQL_RETURN_IF_ERROR(CheckUsageOfSchema(*catalog, *name, io));
@@ -127,7 +128,7 @@ SqlResult<uint32_t> FindTypeByText(std::string_view text, const IoContext& io) {
 }
 
 std::optional<std::string> TypeText(TypeOid type, const IoContext& io) {
-  if (FindType(type) != nullptr) return FormatType(type);
+  if (FindType(type) != nullptr && ExtensionOfType(type).empty()) return FormatType(type);
   const TypeOid element = TypeProperty(type, "typelem", io);
   auto name = QuotedNameOf(ObjectClass::kType, element != 0 ? element : type, io);
   if (name && element != 0) *name += "[]";
