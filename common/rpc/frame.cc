@@ -62,6 +62,8 @@ std::string_view RoleName(Role role) {
       return "admin";
     case Role::kChaos:
       return "chaos";
+    case Role::kBackup:
+      return "backup";
   }
   return "unknown";
 }
@@ -88,7 +90,7 @@ Result<Hello> DecodeHello(ByteView payload) {
   hello.id = in.U64();
   ByteView name = in.String();
   if (!in.ok()) return Corruption("hello is cut short");
-  if (role < static_cast<uint8_t>(Role::kMember) || role > static_cast<uint8_t>(Role::kChaos)) {
+  if (role < static_cast<uint8_t>(Role::kMember) || role > static_cast<uint8_t>(Role::kBackup)) {
     return Corruption("hello names the unknown role " + std::to_string(role));
   }
   if (name.size() > kNameMax) return Corruption("hello has a name above 255 bytes");

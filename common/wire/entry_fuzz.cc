@@ -46,6 +46,7 @@ void Entry(ByteView input) {
   const ByteView body = entry->body;
   switch (entry->type) {
     case EntryType::kNoop:
+    case EntryType::kHold:  // history_fuzz.cc
       return;
     case EntryType::kConfig:
       return RoundTrip(body, DecodeConfig, EncodeConfig);

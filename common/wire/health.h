@@ -16,6 +16,7 @@ struct Health {
   uint64_t sync = 0;       // a sync of the sender's log, lately
   uint64_t commit = 0;     // a commit, by its reckoning, if it led; 0: cannot tell
   uint32_t level_max = 1;  // of the state machine, that the sender knows
+  uint64_t wall = 0;       // the sender's time of day; sent from level 2 on, else 0
   friend bool operator==(const Health&, const Health&) = default;
 };
 

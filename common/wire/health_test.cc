@@ -24,7 +24,7 @@ TEST(Health, AHigherLevelFollowsTheTimes) {
 TEST(Health, RefusesWhatIsCutOrLater) {
   EXPECT_EQ(DecodeHealth("\2" + kTimes).code(), Code::kCorruption);
   EXPECT_EQ(DecodeHealth("\2" + kTimes + Bytes(4, '\0')).code(), Code::kCorruption);
-  EXPECT_EQ(DecodeHealth("\3" + kTimes).code(), Code::kUnsupported);
+  EXPECT_EQ(DecodeHealth("\4" + kTimes).code(), Code::kUnsupported);
 }
 
 }  // namespace

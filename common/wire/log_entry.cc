@@ -49,6 +49,8 @@ std::string_view EntryTypeName(EntryType type) {
       return "limits";
     case EntryType::kLevel:
       return "level";
+    case EntryType::kHold:
+      return "hold";
   }
   return kUnknownTypeName;
 }
@@ -64,20 +66,26 @@ Result<EntryView> ParseEntry(ByteView payload) {
   if (EntryTypeName(static_cast<EntryType>(type)) == kUnknownTypeName) {
     return Unsupported("log entry: unknown type " + std::to_string(type));
   }
-  if (format > kEntryFormat) {
+  if (format > kTimedEntryFormat) {
     return Unsupported("log entry: format " + std::to_string(format) + " is newer than " +
-                       std::to_string(kEntryFormat));
+                       std::to_string(kTimedEntryFormat));
   }
   if (format == 0 || GetU16(payload.data() + 2) != 0) return Corruption("log entry: bad header");
-  return EntryView{static_cast<EntryType>(type), payload.substr(kEntryHeaderBytes)};
+  EntryView view{static_cast<EntryType>(type), payload.substr(kEntryHeaderBytes)};
+  if (format == kEntryFormat) return view;
+  view.time = LogTime(ByteReader(view.body).U64());
+  if (!view.time) return Corruption("log entry: bad time");
+  view.body.remove_prefix(sizeof(uint64_t));
+  return view;
 }
 
-Bytes EncodeEntry(EntryType type, ByteView body) {
+Bytes EncodeEntry(EntryType type, ByteView body, LogTime time) {
   Bytes out;
-  out.reserve(kEntryHeaderBytes + body.size());
+  out.reserve(kEntryHeaderBytes + sizeof(uint64_t) + body.size());
   PutU8(&out, static_cast<uint8_t>(type));
-  PutU8(&out, kEntryFormat);
+  PutU8(&out, time ? kTimedEntryFormat : kEntryFormat);
   PutU16(&out, 0);
+  if (time) PutU64(&out, time.value());
   out += body;
   return out;
 }

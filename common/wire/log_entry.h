@@ -1,8 +1,10 @@
 // Payloads of log entries: what Raft orders and the state machine of every member consumes.
 //
 //   0  u8   type      EntryType
-//   1  u8   format    kEntryFormat; a higher one stops the process with a message, it is never
-//   skipped 2  u16  reserved = 0 4  ...  body
+//   1  u8   format    1 or 2; a higher one stops the process with a message, it is never skipped
+//   2  u16  reserved = 0
+//   4  u64  time      format 2 (level 2) only: the leader's clock, see LogTime
+//      ...  body
 //
 // docs/formats/commit-request.md has each body byte by byte. Integers are little-endian; "string"
 // is a u32 length and the bytes. Decoders borrow from the payload, check everything and allow no
@@ -20,7 +22,11 @@
 namespace borealis::wire {
 
 inline constexpr uint8_t kEntryFormat = 1;
+inline constexpr uint8_t kTimedEntryFormat = 2;
 inline constexpr size_t kEntryHeaderBytes = 4;
+
+// Microseconds since 1970-01-01 UTC by the clock of a leader; 0 = none.
+using LogTime = StrongId<struct LogTimeTag, uint64_t>;
 
 enum class EntryType : uint8_t {
   kNoop = 1,
@@ -35,6 +41,7 @@ enum class EntryType : uint8_t {
   kLock = 10,
   kLimits = 11,
   kLevel = 12,
+  kHold = 17,  // history.h
 };
 
 std::string_view EntryTypeName(EntryType type);
@@ -44,11 +51,12 @@ uint32_t LevelOf(EntryType type);
 struct EntryView {
   EntryType type = EntryType::kNoop;
   ByteView body;
+  LogTime time = {};
 };
 // Splits the envelope.
 Result<EntryView> ParseEntry(ByteView payload);
 // Envelope and body.
-Bytes EncodeEntry(EntryType type, ByteView body);
+Bytes EncodeEntry(EntryType type, ByteView body, LogTime time = {});
 
 // The first entry of a leader's term. No body.
 Bytes EncodeNoop();

@@ -61,6 +61,13 @@ enum class FrameType : uint8_t {
   kPeerResponse = 54,
   kSequence = 55,  // sequences.h
   kSequenceReply = 56,
+  // history.h
+  kLogRead = 61,
+  kLogData = 62,
+  kHistory = 63,
+  kHistoryReply = 64,
+  kHold = 65,
+  kHoldReply = 66,
 };
 
 // What the state machine decided about one transaction, or why nothing was decided.

@@ -248,7 +248,7 @@ TEST(LogEntry, GoldenBytesAndRoundTrips) {
 
 TEST(LogEntry, NewerThingsAreUnsupportedNotSkipped) {
   EXPECT_EQ(ParseEntry(Bytes("\x7f\x01\0\0", 4)).code(), Code::kUnsupported);
-  EXPECT_EQ(ParseEntry(Bytes("\x01\x02\0\0", 4)).code(), Code::kUnsupported);
+  EXPECT_EQ(ParseEntry(Bytes("\x01\x03\0\0", 4)).code(), Code::kUnsupported);
   EXPECT_EQ(ParseEntry(Bytes("\x01\x01\x01\0", 4)).code(), Code::kCorruption);
   EXPECT_EQ(ParseEntry("\x01").code(), Code::kCorruption);
 }

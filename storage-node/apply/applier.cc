@@ -179,7 +179,7 @@ void AddWrites(const wire::RequestView& request, Version version, LargeRecord re
 
 }  // namespace
 
-Status Applier::ApplySome(const std::vector<std::shared_ptr<const CertifiedEntry>>& entries) {
+mvcc::ApplyBatch BatchOf(const std::vector<std::shared_ptr<const CertifiedEntry>>& entries) {
   mvcc::ApplyBatch batch;
   for (const auto& entry : entries) {
     for (const AcceptedRequest& accepted : entry->accepted) {
@@ -200,6 +200,11 @@ Status Applier::ApplySome(const std::vector<std::shared_ptr<const CertifiedEntry
   batch.applied_version = last.version;
   batch.horizon = last.horizon;
   batch.verdict_hash = last.verdict_hash;
+  return batch;
+}
+
+Status Applier::ApplySome(const std::vector<std::shared_ptr<const CertifiedEntry>>& entries) {
+  mvcc::ApplyBatch batch = BatchOf(entries);
   if (MutantIs(Mutant::kAppliedIndexApart)) {
     std::vector<mvcc::Mutation> rows = std::exchange(batch.mutations, {});
     RETURN_IF_ERROR(store_->Apply(batch));

@@ -25,6 +25,9 @@
 
 namespace borealis::apply {
 
+// Returns what consecutive entries (at least one) change in the store. It borrows from them.
+mvcc::ApplyBatch BatchOf(const std::vector<std::shared_ptr<const CertifiedEntry>>& entries);
+
 class Applier {
  public:
   struct Options {

@@ -25,6 +25,8 @@ enum Section : uint32_t {
   kVerdicts = 4,
   kLocks = 5,
   kLarge = 6,  // the last one that format 1 may have
+  kTimeline = 7,
+  kHolds = 8,
   kRetained = 13,
 };
 constexpr uint32_t kRequiredSections = 5;
@@ -79,6 +81,8 @@ Bytes StateMachine::Save() const {
   if (!large_.unused()) state.Add(kLarge, [&](Bytes* out) { large_.Save(out); });
   // Until the level rises, release 0.1 must be able to read the file.
   if (level_ == wire::kLevel1) return state.Finish(kFormatLevel1, index_);
+  if (timeline_.now()) state.Add(kTimeline, [&](Bytes* out) { timeline_.Save(out); });
+  if (!holds_.empty()) state.Add(kHolds, [&](Bytes* out) { holds_.Save(out); });
   state.Add(kRetained, [&](Bytes* out) {
     certifier_.retained()->Save(out);
     large_.SaveBlocks(out);
@@ -129,6 +133,21 @@ Status CheckSavedState(ByteView bytes) {
   return ReadSections(bytes, [](uint32_t, ByteView) { return Status::Ok(); }).status();
 }
 
+Result<wire::LogMark> MarkOfSavedState(ByteView bytes) {
+  wire::LogMark mark;
+  ASSIGN_OR_RETURN(mark.index, ReadSections(bytes, [&](uint32_t tag, ByteView payload) {
+                     ByteReader in(payload);
+                     if (tag == kTimeline) mark.time = wire::LogTime(in.U64());
+                     if (tag != kMachine) return Status::Ok();
+                     in.U64();  // the index
+                     mark.version = Version(in.U64());
+                     in.U64();  // the horizon
+                     mark.verdict_hash = in.U64();
+                     return Status::Ok();
+                   }));
+  return mark;
+}
+
 Result<std::unique_ptr<StateMachine>> StateMachine::Load(ByteView bytes,
                                                          const certifier::Options& options,
                                                          bool recording, uint32_t level_max) {
@@ -145,6 +164,8 @@ Status StateMachine::LoadSection(uint32_t tag, ByteView bytes) {
   if (tag == kVerdicts) return table_.Load(bytes);
   if (tag == kLocks) return locks_.Load(bytes);
   if (tag == kLarge) return large_.Load(bytes);
+  if (tag == kTimeline) return timeline_.Load(bytes);
+  if (tag == kHolds) return holds_.Load(bytes);
   if (tag == kRetained && certifier_.retained() != nullptr) {
     ByteReader in(bytes);
     RETURN_IF_ERROR(certifier_.retained()->Load(&in));

@@ -4,10 +4,13 @@
 
 #include "common/base/bytes.h"
 #include "common/base/status.h"
+#include "common/wire/history.h"
 
 namespace borealis::apply {
 
 // Whether all checksums are right, without building anything. Errors as StateMachine::Load's.
 Status CheckSavedState(ByteView bytes);
+// Returns the position that the state was saved at, likewise.
+Result<wire::LogMark> MarkOfSavedState(ByteView bytes);
 
 }  // namespace borealis::apply

@@ -84,6 +84,7 @@ Result<Decided> StateMachine::Decide(LogIndex index, std::shared_ptr<const void>
   RETURN_IF_ERROR(Dispatch(payload, nullptr, entry.get(), &decided)
                       .WithContext("log entry " + std::to_string(index.value())));
   table_.OnEntry(index);
+  timeline_.Record(version());
   entry->version = version();
   entry->horizon = horizon_;
   entry->verdict_hash = hash_.value();
@@ -102,6 +103,7 @@ Status StateMachine::Replay(LogIndex index, ByteView payload, ByteView stored_ve
   Decided decided;
   RETURN_IF_ERROR(Dispatch(payload, &stored, &entry, &decided).WithContext(where));
   table_.OnEntry(index);
+  timeline_.Record(version());
   if (!stored.done()) return Corruption(where + ": stored verdicts do not fit the entry");
   return Status::Ok();
 }
@@ -114,6 +116,7 @@ Status StateMachine::Dispatch(ByteView payload, StoredReader* stored, CertifiedE
     return Unsupported("entry type " + std::string(wire::EntryTypeName(view.type)) +
                        " is not allowed at level " + std::to_string(level_));
   }
+  RETURN_IF_ERROR(AdvanceTime(view.time));
   switch (view.type) {
     case wire::EntryType::kNoop:
       return Status::Ok();
@@ -131,16 +134,10 @@ Status StateMachine::Dispatch(ByteView payload, StoredReader* stored, CertifiedE
     }
     case wire::EntryType::kIncarnation:
       return IncarnationEntry(view.body, entry, decided);
-    case wire::EntryType::kHorizon: {
-      ASSIGN_OR_RETURN(const Version horizon, wire::DecodeHorizon(view.body));
-      if (horizon > version()) return Corruption("horizon above the version");
-      horizon_ = std::max(horizon_, horizon);
-      if (level_ >= wire::kLevel2) {
-        certifier_.retained()->SetHorizon(horizon_);
-        large_.CoarsenTo(horizon_);
-      }
-      return Status::Ok();
-    }
+    case wire::EntryType::kHorizon:
+      return HorizonEntry(view.body);
+    case wire::EntryType::kHold:
+      return HoldEntry(view.body, decided);
     case wire::EntryType::kVerdictWatermark: {
       ASSIGN_OR_RETURN(const TxnId txn, wire::DecodeVerdictWatermark(view.body));
       table_.RaiseWatermark(txn.incarnation, txn.sequence);

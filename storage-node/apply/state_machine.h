@@ -14,6 +14,8 @@
 #include "common/base/status.h"
 #include "common/wire/messages.h"
 #include "common/wire/request.h"
+#include "storage-node/apply/hold_table.h"
+#include "storage-node/apply/timeline.h"
 #include "storage-node/apply/verdict_table.h"
 #include "storage-node/apply/window_log.h"
 #include "storage-node/certifier/certifier.h"
@@ -65,6 +67,7 @@ struct Decided {
   Incarnation allocated;                          // Incarnation/allocate; none: refused by rank
   bool fenced = false;                            // Incarnation/fence: it existed
   wire::LockState lock = wire::LockState::kNone;  // Lock: where that request stands now
+  Code hold = Code::kOk;  // Hold: why it was refused
 };
 
 class StateMachine {
@@ -107,6 +110,9 @@ class StateMachine {
   Version horizon() const { return horizon_; }
   uint32_t level() const { return level_; }
   uint64_t verdict_hash() const { return hash_.value(); }
+  wire::LogMark mark() const;
+  const Timeline& timeline() const { return timeline_; }
+  const HoldTable& holds() const { return holds_; }
   const certifier::Certifier& certifier() const { return certifier_; }
   const VerdictTable& verdict_table() const { return table_; }
   const certifier::LockTable& locks() const { return locks_; }
@@ -125,6 +131,10 @@ class StateMachine {
   Status Lock(ByteView body, Decided* decided);
   Status Limits(ByteView body);
   Status RaiseLevel(uint32_t level);
+  // state_machine_history.cc
+  Status AdvanceTime(wire::LogTime time);
+  Status HorizonEntry(ByteView body);
+  Status HoldEntry(ByteView body, Decided* decided);
   // state_machine_large.cc. All work on accesses_, those of the request.
   certifier::Decision JudgeRequest(const wire::RequestView& view);
   wire::Verdict JudgeChunk(const wire::RequestView& view);
@@ -144,6 +154,8 @@ class StateMachine {
   certifier::LargeTxns large_;
   VerdictTable table_;
   certifier::LockTable locks_;
+  Timeline timeline_;
+  HoldTable holds_;
   LogIndex index_;
   Version horizon_;
   uint32_t level_ = 1;

@@ -106,6 +106,42 @@ Status CheckTunedFlags(const tuning::FlagValues& flags) {
   return InvalidArgument("storage.heartbeat-ticks must be below storage.election-ticks");
 }
 
+// The flags for reading the past, for backups, and for recovery from a lost quorum.
+class HistoryFlags {
+ public:
+  explicit HistoryFlags(config::Registry& registry)
+      : history_(registry.Time(
+            Named("history", "How long old versions are kept for borealis.as_of and backtrack."),
+            std::chrono::hours(1), env::Duration(0), std::chrono::hours(7 * 24))),
+        archive_log_(registry.Size(
+            Named("archive-log-bytes-max", "Up to which size the log keeps what is not archived."),
+            int64_t{16} << 30, 0, int64_t{1} << 44)),
+        bootstrap_from_(registry.String(
+            Named("force-bootstrap-from",
+                  "UUID of a cluster that lost its quorum for good. This member of it goes on as "
+                  "the only voter of the new cluster --cluster-id; commits it lacks are lost."),
+            "")) {}
+
+  void Apply(Flags* flags) const {
+    replica::Options& options = flags->replica;
+    options.history = *history_;
+    options.idle_stamp_interval = std::chrono::seconds(1);
+    options.archive_log_bytes_max = static_cast<uint64_t>(*archive_log_);
+    if (bootstrap_from_.get().empty()) return;
+    const auto source = ClusterId::Parse(*bootstrap_from_);
+    if (!source.ok()) Refuse("--force-bootstrap-from: " + source.status().message());
+    if (*source == options.cluster || options.members.size() != 1) {
+      Refuse("--force-bootstrap-from needs a new --cluster-id and this member as the only --peer");
+    }
+    flags->force_bootstrap_from = *source;
+  }
+
+ private:
+  const config::Param<env::Duration> history_;
+  const config::Param<int64_t> archive_log_;
+  const config::Param<std::string> bootstrap_from_;
+};
+
 }  // namespace
 
 Result<raft::MemberInfo> ParsePeer(const std::string& text) {
@@ -206,6 +242,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   auto readers = registry.Int(Named("reader-threads", "Threads that run reads."), 2, 1, 256);
   auto level = registry.Enum(Named("log-level", "Least level that is logged."), "info",
                              {"debug", "info", "warning", "error"});
+  const HistoryFlags history(registry);
   const tls::Flags tls_flags = tls::RegisterFlags(registry);
   const auto tls_mode = tls::RegisterModeFlag(registry);
   const auto parameters = tuning::RegisterDirectoryFlag(registry);
@@ -245,6 +282,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   options.write_buffer_bytes = SizeByLimit(buffer, limit, 64, 32 << 20);
   options.log_bytes_max = static_cast<uint64_t>(*log_bytes);
   options.snapshot_bytes_per_second = static_cast<uint64_t>(*snapshot_rate);
+  history.Apply(&flags);
   flags.zone = *zone;
   flags.listen = *listen;
   flags.admin_listen = *admin;

@@ -1,6 +1,8 @@
 // Flags of borealis-storage.
 #pragma once
 
+#include <optional>
+
 #include "common/base/ids.h"
 #include "common/tls/program.h"
 #include "common/tuning/parameters.h"
@@ -19,6 +21,7 @@ struct Flags {
   env::Duration scrub_interval{0};
   uint64_t scrub_bytes_per_second = 0;
   std::string log_level;
+  std::optional<ClusterId> force_bootstrap_from;
   tls::ProgramOptions tls;
   std::shared_ptr<tuning::Parameters> parameters;  // shared by copies of the flags
 };

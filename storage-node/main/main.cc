@@ -21,6 +21,7 @@
 #include "storage-node/main/planted_bug.h"
 #include "storage-node/mvcc/rocks_store.h"
 #include "storage-node/replica/scrubber.h"
+#include "storage-node/replica/seed.h"
 #include "storage-node/replica/snapshot_install.h"
 #include "storage-node/replica/store_repair.h"
 #include "storage-node/service/admin.h"
@@ -178,6 +179,13 @@ replica::Scrubber::Options ScrubOptions(const Flags& flags, const replica::Envir
   return options;
 }
 
+Status AdoptOtherClustersData(const Flags& flags, const replica::Environment& environment) {
+  if (flags.force_bootstrap_from) {
+    RETURN_IF_ERROR(replica::SeedFromMember(flags.replica, environment, *flags.force_bootstrap_from));
+  }
+  return replica::AdoptSeed(flags.replica, environment);
+}
+
 // *again: to be called once more.
 Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   env::ExitOnShutdownSignals();  // as long as log and state are read
@@ -203,6 +211,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
     sink.FlushFolded(true);
     _exit(ExitCodeOf(status));
   };
+  RETURN_IF_ERROR(AdoptOtherClustersData(flags, environment));
   auto opened = replica::Replica::Open(flags.replica, environment);
   if (opened.code() == Code::kCorruption) {
     logger.Error("this member's data is damaged", {{"why", opened.status()}});

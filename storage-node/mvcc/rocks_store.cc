@@ -164,7 +164,7 @@ Status RocksStore::Identify(const Options& options) {
   rocksdb::Status s = db_->Get({}, meta_, kFormatKey, &value);
   const auto& id = options.cluster.bytes();
   const ByteView cluster(reinterpret_cast<const char*>(id.data()), id.size());
-  if (s.IsNotFound()) {
+  const auto write_identity = [&] {
     Bytes format;
     PutU8(&format, kStoreFormat);
     format.append(cluster);
@@ -172,7 +172,8 @@ Status RocksStore::Identify(const Options& options) {
     write.disableWAL = true;
     RETURN_IF_ERROR(Map(db_->Put(write, meta_, kFormatKey, format), "write store format"));
     return Flush();
-  }
+  };
+  if (s.IsNotFound()) return write_identity();
   RETURN_IF_ERROR(Map(s, "read store format"));
   if (value.size() != 17) return Corruption("store: format record has a wrong length");
   if (static_cast<uint8_t>(value[0]) != kStoreFormat) {
@@ -180,7 +181,10 @@ Status RocksStore::Identify(const Options& options) {
                        " is not known to this program");
   }
   if (ByteView(value).substr(1) != cluster) {
-    return InvalidArgument("store: " + options.directory + " belongs to another cluster");
+    if (!options.adopt) {
+      return InvalidArgument("store: " + options.directory + " belongs to another cluster");
+    }
+    RETURN_IF_ERROR(write_identity());
   }
   s = db_->Get({}, meta_, kStateKey, &value);
   if (s.IsNotFound()) return Status::Ok();

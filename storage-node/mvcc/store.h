@@ -31,6 +31,7 @@ inline constexpr size_t kKeyBytesMax = 1 << 20;
 struct Options {
   std::string directory;  // made if it is missing; its parent must exist
   ClusterId cluster;      // a directory of another cluster is refused (kInvalidArgument)
+  bool adopt = false;     // ... unless this is set: then it becomes this cluster's
   size_t block_cache_bytes = 128u << 20;
   size_t write_buffer_bytes = 32u << 20;
   // Where a scan walks over so many deleted keys in a row, those after it leave them out

@@ -79,7 +79,7 @@ std::optional<Proposals::Queued> Proposals::NextCommit() {
   return std::nullopt;
 }
 
-std::vector<raft::ProposedEntry> Proposals::TakeEntries(size_t bytes_max) {
+std::vector<raft::ProposedEntry> Proposals::TakeEntries(size_t bytes_max, wire::LogTime time) {
   BOREALIS_CHECK(taken_.empty());
   std::vector<raft::ProposedEntry> entries;
   const auto add = [&](Bytes payload, std::vector<Waiter> waiters) {
@@ -99,7 +99,7 @@ std::vector<raft::ProposedEntry> Proposals::TakeEntries(size_t bytes_max) {
   std::vector<Waiter> waiters;
   const auto flush = [&] {
     if (waiters.empty()) return;
-    add(wire::EncodeEntry(wire::EntryType::kCommit, body.Take()), std::exchange(waiters, {}));
+    add(wire::EncodeEntry(wire::EntryType::kCommit, body.Take(), time), std::exchange(waiters, {}));
     body = wire::CommitBodyBuilder();
   };
   while (outstanding_bytes_ + body.bytes() < limits_.outstanding_bytes_max) {

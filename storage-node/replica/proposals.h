@@ -55,9 +55,9 @@ class Proposals {
   // Something is queued, and there is room for it.
   bool ready() const { return !empty() && outstanding_bytes_ < limits_.outstanding_bytes_max; }
 
-  // Entries made of what is queued and has room: commits share one up to `bytes_max`. Follow it
-  // with Appended or Refused, unless it is empty.
-  std::vector<raft::ProposedEntry> TakeEntries(size_t bytes_max);
+  // Entries made of what is queued and has room: commits share one up to `bytes_max`, which is
+  // stamped with `time`. Follow it with Appended or Refused, unless it is empty.
+  std::vector<raft::ProposedEntry> TakeEntries(size_t bytes_max, wire::LogTime time = {});
   void Appended(const raft::Proposal& proposal);
   // Nothing was appended: everything taken is answered as not decided, not appended.
   void Refused(MemberId leader);

@@ -42,6 +42,7 @@
 #include "storage-node/replica/leader_zones.h"
 #include "storage-node/replica/levels.h"
 #include "storage-node/replica/lock_watches.h"
+#include "storage-node/replica/log_clock.h"
 #include "storage-node/replica/peer_book.h"
 #include "storage-node/replica/peer_links.h"
 #include "storage-node/replica/proposals.h"
@@ -87,6 +88,12 @@ struct Options {
   // that holds it back (horizon.h). 0: never.
   env::Duration horizon_interval{0};
   env::Duration promise_silence_max{0};
+  // While it leads: how far the horizon stays behind, and after what time without a commit the log
+  // gets an entry that only carries the time (0: never).
+  env::Duration history{0};
+  env::Duration idle_stamp_interval{0};
+  // Up to this size the log keeps what is not archived yet.
+  uint64_t archive_log_bytes_max = uint64_t{16} << 30;
 
   // Snapshots that are fetched leave so much of the disk to the log.
   uint64_t log_reserve_bytes() const { return log_bytes_max / 4; }
@@ -215,6 +222,12 @@ class Replica {
   // kUnavailable (its own term has not begun), kFenced.
   Result<Version> Promise(Incarnation incarnation, Version version);
 
+  // The calls of common/wire/history.h. Hold and History are for the leader (kNotLeader). ReadLog
+  // returns the payload of a kLogData frame.
+  void Hold(const wire::Hold& hold, std::function<void(Status)> done);
+  void History(wire::LogTime time, std::function<void(Result<wire::HistoryReply>)> done);
+  void ReadLog(const wire::LogRead& read, std::function<void(Result<Bytes>)> done);
+
   // To the given voter, or with none to the one that is closest. kNotLeader, kInvalidArgument (also
   // for a group of one), kUnavailable when nobody is in contact, or the given one could not take
   // over now.
@@ -324,6 +337,11 @@ class Replica {
   Status Switch(const wire::SnapshotManifest& manifest);
   mvcc::Options StoreOptions() const;
   void ProposeLimits();
+  // replica_history.cc
+  wire::LogTime Stamp() const;
+  void StampIdleLog();
+  Version HorizonLimit() const;
+  LogIndex LogNeededFrom() const;
   // replica_levels.cc
   void FollowLevel();
   void ProposeLevel(uint32_t level, std::function<void(Status)> done);
@@ -364,6 +382,10 @@ class Replica {
   Health health_;
   LeaderZones leader_zones_;
   Levels levels_;
+  LogClock log_clock_{options_.id};
+  bool stamp_proposed_ = false;
+  int log_reads_ = 0;  // of ReadLog, under way
+  std::function<void(env::Task)> post_io_;
   int level_entries_ = 0;    // proposed and not yet decided
   uint64_t syncs_seen_ = 0;  // by TickHealth, and what they took
   uint64_t sync_us_seen_ = 0;

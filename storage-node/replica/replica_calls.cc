@@ -15,7 +15,7 @@ void Replica::MoveHorizon() {
   });
   if (!is_leader() || !own_term_certified_) return;
   const HorizonKeeper::Decision decision =
-      horizon_keeper_.Decide(machine_->verdict_table().Live(), machine_->version(),
+      horizon_keeper_.Decide(machine_->verdict_table().Live(), HorizonLimit(),
                              machine_->horizon(), env_.loop->clock().Monotonic());
   for (const Incarnation incarnation : decision.fence) {
     env_.logger.Warning("a writer that was silent is fenced", {{"incarnation", incarnation}});

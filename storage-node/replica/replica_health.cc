@@ -27,9 +27,13 @@ void Replica::TickHealth() {
     if (voter == options_.id) continue;
     wire::Health report = health_.ReportTo(voter, voters, now);
     report.level_max = options_.level_max;
+    if (machine_->level() >= wire::kLevel2) {
+      report.wall = static_cast<uint64_t>(env_.clock->Wall().time_since_epoch().count());
+    }
     links_->SendFrame(voter, wire::FrameType::kHealth, 0, wire::EncodeHealth(report));
   }
   FollowLevel();
+  StampIdleLog();
   if (voters.size() < 2) return;
   const bool changing = !status.config.config.outgoing.empty() || status.transfer_target;
   if (!is_leader()) leader_zones_.OnFollows();
@@ -66,6 +70,9 @@ void Replica::OnHealthFrame(MemberId from, ByteView payload) {
   const env::MonotonicTime now = env_.clock->Monotonic();
   health_.OnReport(from, *report, now);
   levels_.OnReport(from, report->level_max, now);
+  if (report->wall != 0) {
+    log_clock_.OnReport(from, env::WallTime(env::Duration(static_cast<int64_t>(report->wall))), now);
+  }
 }
 
 }  // namespace borealis::replica

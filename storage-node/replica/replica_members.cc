@@ -59,6 +59,7 @@ void Replica::OnConfig(const raft::ConfigState& state) {
                                            {"outgoing", state.config.outgoing.size()},
                                            {"learners", state.config.learners.size()},
                                            {"this_one_is_in", in_group_}});
+  log_clock_.SetVoters(state.config.voters);
   CountLagOf(members);
   FollowGroup();
 }

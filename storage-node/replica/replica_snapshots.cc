@@ -31,6 +31,7 @@ void Replica::StartBackground() {
     io_ = std::make_unique<env::WorkerPool>("snapshot-io", 1, kBackgroundTasksMax);
     io = SubmitTo(io_.get());
   }
+  post_io_ = io;
   SnapshotSource::Options source;
   source.loop = env_.loop;
   source.files = env_.files;
@@ -77,7 +78,7 @@ void Replica::StartBackground() {
   trimmer.log_bytes_max = options_.log_bytes_max;
   trimmer.background = background;
   trimmer.on_fatal = env_.on_fatal;
-  trimmer.needed_from = [this] { return source_->needed_from(); };
+  trimmer.needed_from = [this] { return LogNeededFrom(); };
   trimmer_ = std::make_unique<Trimmer>(std::move(trimmer));
   callbacks_.push_back(
       env_.metrics->AddCallback("borealis_storage_states_saved", "Rounds of saving and trimming.",
@@ -131,7 +132,7 @@ void Replica::OnSnapshotReady(const wire::SnapshotManifest& manifest) {
 // Waits, with everything else held, until no write and no apply is in flight and nobody works with
 // log, store and saved state in the background. Each of those ends by itself.
 void Replica::TrySwitch() {
-  const bool quiet = writer_->Idle() && deferred_.empty() && !trimmer_->running() &&
+  const bool quiet = writer_->Idle() && deferred_.empty() && log_reads_ == 0 && !trimmer_->running() &&
                      !source_->making() && store_->applied().index == machine_->index();
   if (!quiet) {
     env_.loop->RunAfter(std::chrono::milliseconds(2), [alive = alive_] {

@@ -21,21 +21,27 @@ bool MaySend(rpc::Role role, FrameType type) {
   switch (type) {
     case FrameType::kRaft:
     case FrameType::kHealth:
-    case FrameType::kSnapshotOpen:
-    case FrameType::kSnapshotRead:
     case FrameType::kGroup:
       return role == rpc::Role::kMember;
+    case FrameType::kSnapshotOpen:
+    case FrameType::kSnapshotRead:
+      return role == rpc::Role::kMember || role == rpc::Role::kBackup;
+    case FrameType::kLogRead:
+    case FrameType::kHold:
+      return role == rpc::Role::kBackup;
+    case FrameType::kScan:
+    case FrameType::kWatchGroup:
+    case FrameType::kHistory:
+      return role == rpc::Role::kWriter || role == rpc::Role::kBackup;
     case FrameType::kCommitBatch:
     case FrameType::kReadIndex:
     case FrameType::kGet:
-    case FrameType::kScan:
     case FrameType::kSubscribe:
     case FrameType::kAllocateIncarnation:
     case FrameType::kFenceIncarnation:
     case FrameType::kResolveTxn:
     case FrameType::kLockRequests:
     case FrameType::kPromise:
-    case FrameType::kWatchGroup:
     case FrameType::kPeerAttach:
     case FrameType::kPeerCall:
     case FrameType::kPeerResponse:
@@ -241,6 +247,10 @@ void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, Byt
       return OnPeer(session, type, request_id, payload);
     case FrameType::kSequence:
       return OnSequence(session, request_id, payload);
+    case FrameType::kLogRead:
+    case FrameType::kHistory:
+    case FrameType::kHold:
+      return OnHistory(session.id(), type, request_id, payload);
     default:
       break;
   }

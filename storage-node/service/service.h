@@ -77,6 +77,8 @@ class Service {
   void OnResolve(Session& session, uint64_t request_id, ByteView payload);
   void OnPeer(Session& session, wire::FrameType type, uint64_t request_id, ByteView payload);
   void OnSequence(Session& session, uint64_t request_id, ByteView payload);
+  // service_history.cc
+  void OnHistory(SessionId id, wire::FrameType type, uint64_t request_id, ByteView payload);
   // Tells a writer, or all that asked for it, who is in the group.
   void SendGroup(Session& session);
   void SendGroups();
