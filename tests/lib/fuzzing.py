@@ -17,6 +17,7 @@ TARGETS = {
     "wire_messages_fuzz": ["common/wire"],
     "pki_identity_fuzz": ["common/pki/identity.cc", "common/base/ids.cc"],
     "obs_http_fuzz": ["common/obs/http.cc"],
+    "wire_history_fuzz": ["common/wire/history.cc"],
     "wire_entry_fuzz": ["common/wire"],
     "sql_codec_fuzz": ["common/sql"],
     "sql_text_fuzz": ["common/sql/datetime", "common/sql/regex"],
@@ -29,6 +30,7 @@ TARGETS = {
     "catalog_descriptors_fuzz": ["writer-node/catalog/encoding.cc", "writer-node/catalog/descriptors.h"],
     "view_definition_fuzz": ["writer-node/catalog/view_definition.cc"],
     "pgwire_messages_fuzz": ["writer-node/pgwire/messages.cc", "writer-node/pgwire/scram.cc"],
+    "archive_format_fuzz": ["backup/archive/formats.cc"],
     "copy_fuzz": ["writer-node/executor/copy_parse.cc", "writer-node/executor/copy_parse_binary.cc"],
 }
 # Decoders that no target names, and the one by which they are reached or of which they consist.
@@ -36,7 +38,7 @@ COVERED_BY = {"DecodeNumber": "DecodeTable", "DecodeColumns": "DecodeKeyColumn",
 
 
 def decoders_in(pattern):
-    paths = [path for area in ("common", "storage-node", "writer-node") for path in (ROOT / area).rglob(pattern)]
+    paths = [path for area in ("common", "storage-node", "writer-node", "backup") for path in (ROOT / area).rglob(pattern)]
     return {name for path in paths for name in re.findall(r"\bDecode[A-Z]\w+", path.read_text())}
 
 

@@ -1,0 +1,2 @@
+borealis_module(backup_jobs DEPS base env wire obs rpc archive apply mvcc replica
+                PRIVATE_EXTERNAL xxhash)

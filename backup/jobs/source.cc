@@ -1,0 +1,166 @@
+#include "backup/jobs/source.h"
+
+#include <algorithm>
+#include <set>
+
+#include "common/base/checksum.h"
+#include "common/env/thread.h"
+
+namespace borealis::backup {
+namespace {
+
+using wire::FrameType;
+
+constexpr env::Duration kLeaderWait = std::chrono::seconds(10);
+constexpr env::Duration kSnapshotWait = std::chrono::minutes(5);
+constexpr env::Duration kAskAgainAfter = std::chrono::milliseconds(50);
+// A follower whose log time is further behind than this is not read from while another can be.
+constexpr uint64_t kStaleAfterUs = 3'000'000;
+constexpr uint32_t kSnapshotPieceBytes = 1u << 20;
+constexpr int kSnapshotAttempts = 3;
+
+Result<RemoteSnapshot> OpenSnapshot(Source* source, MemberId preferred) {
+  ASSIGN_OR_RETURN(const wire::HistoryReply newest, source->Newest());
+  ASSIGN_OR_RETURN(const std::vector<Source::Member> members, source->Members(preferred));
+  const std::shared_ptr<MemberLink>& member = members.front().link;
+  const env::MonotonicTime deadline = env::SystemClock().Monotonic() + kSnapshotWait;
+  while (true) {
+    const Result<Bytes> reply =
+        member->Call(FrameType::kSnapshotOpen, wire::EncodeSnapshotOpen(newest.newest.index));
+    if (reply.ok()) {
+      ASSIGN_OR_RETURN(wire::SnapshotManifest manifest, wire::DecodeSnapshotManifest(*reply));
+      return RemoteSnapshot{member, std::move(manifest)};
+    }
+    const bool being_made = reply.code() == Code::kUnavailable && !member->closed();
+    if (!being_made || env::SystemClock().Monotonic() > deadline) return reply.status();
+    env::BlockThreadFor(kAskAgainAfter);
+  }
+}
+
+}  // namespace
+
+Source::Source(env::Loop* loop, env::Network* network, const ClusterId& cluster,
+               std::vector<std::string> addresses)
+    : loop_(loop), network_(network), cluster_(cluster), given_(std::move(addresses)) {}
+
+Result<std::shared_ptr<MemberLink>> Source::LinkTo(const std::string& address) {
+  {
+    const std::lock_guard lock(mu_);
+    const auto known = links_.find(address);
+    if (known != links_.end() && !known->second->closed()) return known->second;
+  }
+  ASSIGN_OR_RETURN(auto link, MemberLink::Dial(loop_, network_, address, cluster_));
+  const std::lock_guard lock(mu_);
+  return links_[address] = std::move(link);
+}
+
+Result<Source::Member> Source::Probe(const std::string& address) {
+  ASSIGN_OR_RETURN(auto link, LinkTo(address));
+  ASSIGN_OR_RETURN(const Bytes reply, link->Call(FrameType::kLogRead, wire::EncodeLogRead({})));
+  ASSIGN_OR_RETURN(const wire::LogData data, wire::DecodeLogData(reply));
+  return Member{std::move(link), data.newest, data.is_leader};
+}
+
+Result<std::vector<Source::Member>> Source::Members(MemberId preferred) {
+  std::vector<Member> members;
+  std::set<std::string> tried;
+  Status failure = Unavailable("no address is known");
+  const auto probe_all = [&](const std::vector<std::string>& addresses) {
+    for (const std::string& address : addresses) {
+      if (!tried.insert(address).second) continue;
+      Result<Member> member = Probe(address);
+      if (!member.ok()) failure = member.status();
+      if (member.ok() && member->position.index) members.push_back(std::move(*member));
+    }
+  };
+  const auto learned = [this] {
+    const std::lock_guard lock(mu_);
+    return learned_;
+  };
+  probe_all(learned());
+  if (members.empty()) probe_all(given_);
+  if (members.empty()) return failure.WithContext("no member of the cluster can be read");
+
+  const Member newest =
+      std::ranges::max(members, {}, [](const Member& member) { return member.position.index; });
+  ASSIGN_OR_RETURN(const Bytes reply, newest.link->Call(FrameType::kWatchGroup, {}));
+  ASSIGN_OR_RETURN(const wire::Group group, wire::DecodeGroup(reply));
+  {
+    const std::lock_guard lock(mu_);
+    learned_.clear();
+    for (const wire::GroupMember& member : group.members) learned_.emplace_back(member.address);
+  }
+  probe_all(learned());
+
+  std::ranges::sort(members, {}, [&](const Member& member) {
+    const bool stale = member.position.time.Plus(kStaleAfterUs) < newest.position.time;
+    return std::tuple(stale, member.is_leader, member.link->id() != preferred, member.link->id());
+  });
+  return members;
+}
+
+Result<Bytes> Source::CallLeader(FrameType type, const Bytes& payload) {
+  const env::MonotonicTime deadline = env::SystemClock().Monotonic() + kLeaderWait;
+  std::unique_lock lock(mu_);
+  std::shared_ptr<MemberLink> leader = leader_;
+  lock.unlock();
+  while (true) {
+    Result<Bytes> reply = Unavailable("the cluster has no leader");
+    if (leader != nullptr) reply = leader->Call(type, payload);
+    const bool again = reply.code() == Code::kUnavailable || reply.code() == Code::kNotLeader ||
+                       reply.code() == Code::kOutcomeUnknown;
+    if (!again) {
+      lock.lock();
+      leader_ = leader;
+      return reply;
+    }
+    const bool late = env::SystemClock().Monotonic() > deadline;
+    const Result<std::vector<Member>> members = Members();
+    if (!members.ok() && (late || members.code() != Code::kUnavailable)) return members.status();
+    if (late) return Unavailable(reply.status().message());
+    const std::shared_ptr<MemberLink> before = std::exchange(leader, nullptr);
+    for (size_t i = 0; members.ok() && i < members->size(); ++i) {
+      if ((*members)[i].is_leader) leader = (*members)[i].link;
+    }
+    if (leader == nullptr || leader == before) env::BlockThreadFor(kAskAgainAfter);
+  }
+}
+
+Result<wire::HistoryReply> Source::Newest() {
+  ASSIGN_OR_RETURN(const Bytes reply, CallLeader(FrameType::kHistory, wire::EncodeHistory({})));
+  return wire::DecodeHistoryReply(reply);
+}
+
+Status Source::Hold(const wire::Hold& hold) {
+  return CallLeader(FrameType::kHold, wire::EncodeHold(hold)).status();
+}
+
+Status RemoteSnapshot::Fetch(size_t file, const ByteSink& sink) const {
+  const wire::SnapshotFile& wanted = manifest.files[file];
+  uint32_t crc = 0;
+  for (uint64_t offset = 0; offset < wanted.bytes; offset += kSnapshotPieceBytes) {
+    const auto length =
+        static_cast<uint32_t>(std::min<uint64_t>(kSnapshotPieceBytes, wanted.bytes - offset));
+    const wire::SnapshotRead read{manifest.index, static_cast<uint32_t>(file), offset, length};
+    ASSIGN_OR_RETURN(const Bytes piece,
+                     member->Call(FrameType::kSnapshotRead, wire::EncodeSnapshotRead(read)));
+    crc = Crc32cExtend(crc, piece);
+    RETURN_IF_ERROR(sink(piece));
+  }
+  if (crc == wanted.crc) return Status::Ok();
+  return Corruption("file " + wanted.name + " of member " + std::to_string(member->id().value()) +
+                    " is damaged");
+}
+
+Status WithSnapshot(Source* source, MemberId preferred,
+                    const std::function<Status(const RemoteSnapshot&)>& use) {
+  Status status;
+  for (int attempt = 0; attempt < kSnapshotAttempts; ++attempt) {
+    ASSIGN_OR_RETURN(const RemoteSnapshot snapshot, OpenSnapshot(source, preferred));
+    status = use(snapshot);
+    if (status.ok() || (status.code() != Code::kNotFound && !snapshot.member->closed())) break;
+  }
+  return status;
+}
+
+}  // namespace borealis::backup
