@@ -304,7 +304,7 @@ TEST(StateMachineTest, StopsAtWhatItDoesNotKnow) {
   EXPECT_EQ(decide(wire::EncodeLock({})), Code::kCorruption);
   EXPECT_EQ(decide(wire::EncodeLimits({{{wire::LimitId::kWindowBytes, 1}}})), Code::kUnsupported);
   EXPECT_EQ(decide(Bytes("\x63\x01\x00\x00", 4)), Code::kUnsupported) << "type 99";
-  EXPECT_EQ(decide(Bytes("\x01\x02\x00\x00", 4)), Code::kUnsupported) << "format 2";
+  EXPECT_EQ(decide(Bytes("\x01\x03\x00\x00", 4)), Code::kUnsupported) << "format 3";
   EXPECT_EQ(decide("xx"), Code::kCorruption);
   EXPECT_EQ(decide(wire::EncodeHorizon(Version(1))), Code::kCorruption);
 }

@@ -61,6 +61,9 @@ def cluster(*options: str, folder: pathlib.Path | None = None) -> Iterator[Proce
     try:
         clients.run(*script, "up", f"--dir={folder}", f"--build-dir={BUILD}", "--members=1", "--writers=1", *options)
         yield ProcessCluster(folder)
+    except BaseException:
+        print(clients.run(*script, "logs", f"--dir={folder}"))
+        raise
     finally:
         clients.run(*script, "down", f"--dir={folder}")
 
@@ -134,7 +137,7 @@ class Archiver:
 
 
 @contextlib.contextmanager
-def s3_server(host: str = "127.0.0.1", certificates: pathlib.Path | None = None) -> Iterator[tuple[int, int]]:
+def s3_server(host: str = "127.0.0.1", network_namespace: str = "") -> Iterator[tuple[int, int]]:
     """Yields the port and the process id of a MinIO with the bucket `backups`."""
 
     def install(folder: pathlib.Path) -> None:
@@ -145,7 +148,9 @@ def s3_server(host: str = "127.0.0.1", certificates: pathlib.Path | None = None)
     (folder / "data" / "backups").mkdir(parents=True)
     settings = {"MINIO_ROOT_USER": ACCESS_KEY, "MINIO_ROOT_PASSWORD": SECRET_KEY, "MINIO_DOMAIN": "localhost"}
     settings |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "on", "HOME": str(folder)}
-    command = [program, "server", f"--address={host}:{port}", f"--certs-dir={certificates or folder / 'certs'}", "data"]
+    command = [program, "server", f"--address={host}:{port}", f"--certs-dir={folder}/certs", "data"]
+    if network_namespace:
+        command = ["ip", "netns", "exec", network_namespace, *command]
     with open(folder / "log", "w") as log:
         process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log, env=ENVIRONMENT | settings)
 
