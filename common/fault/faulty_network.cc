@@ -58,7 +58,8 @@ class FaultyStream : public env::Stream {
   void Read(char* out, size_t n, env::UniqueFunction<void(Result<size_t>)> done) override {
     on_read_ = std::move(done);
     read_cancelled_ = false;
-    below_->Read(out, n, [this](Result<size_t> result) {
+    below_->Read(out, n, [this, alive = std::weak_ptr(alive_)](Result<size_t> result) {
+      if (alive.expired()) return;
       held_read_.emplace(std::move(result));
       DeliverRead();
     });
@@ -169,6 +170,8 @@ class FaultyStream : public env::Stream {
   const std::unique_ptr<env::Stream> below_;
   const LinkFaults faults_;
   const env::HostPort peer_;
+  // After CloseAfterFlush the stream below may still end a read when this one is gone.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 
   env::UniqueFunction<void(Result<size_t>)> on_read_;
   std::optional<Result<size_t>> held_read_;
