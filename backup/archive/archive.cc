@@ -27,7 +27,8 @@ Result<std::vector<ClusterId>> ListClusters(ObjectStore* store) {
 }
 
 Result<uint64_t> Archive::WriteWhole(const std::string& path, ByteView content) const {
-  return WriteObject(store_, keys_, path, [content](const ByteSink& sink) { return sink(content); });
+  return WriteObject(store_, keys_, path,
+                     [content](const ByteSink& sink) { return sink(content); });
 }
 
 Result<Bytes> Archive::ReadWhole(const std::string& path) const {

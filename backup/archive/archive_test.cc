@@ -38,7 +38,8 @@ class MemoryObjects final : public ObjectStore {
 class Envelope : public ::testing::TestWithParam<const char*> {
  protected:
   Bytes Write(ByteView content) {
-    EXPECT_TRUE(WriteObject(&store_, keys_, "a", [&](const ByteSink& s) { return s(content); }).ok());
+    EXPECT_TRUE(
+        WriteObject(&store_, keys_, "a", [&](const ByteSink& s) { return s(content); }).ok());
     return store_.objects["a"];
   }
   Result<Bytes> Read(const Bytes& stored, const std::string& name = "a") {
@@ -83,7 +84,8 @@ TEST_P(Envelope, FramesCannotBeSwappedOrDropped) {
   EXPECT_EQ(Read(header + at(0) + at(1)).code(), Code::kCorruption);
   EXPECT_EQ(*Read(Write("")), "");
 }
-INSTANTIATE_TEST_SUITE_P(Keys, Envelope, ::testing::Values("none", "0123456789abcdef0123456789abcdef"));
+INSTANTIATE_TEST_SUITE_P(Keys, Envelope,
+                         ::testing::Values("none", "0123456789abcdef0123456789abcdef"));
 
 // Entry n has version n and time 10 n.
 Base BaseAt(uint64_t n) {

@@ -62,11 +62,14 @@ class FrameSeal {
       if (encrypt) SetU32(tag->data(), crc);
       return GetU32(tag->data()) == crc;
     }
-    const auto raw = [](const Bytes& bytes) { return reinterpret_cast<const uint8_t*>(bytes.data()); };
+    const auto raw = [](const Bytes& bytes) {
+      return reinterpret_cast<const uint8_t*>(bytes.data());
+    };
     auto* const data = reinterpret_cast<uint8_t*>(body);
     EVP_CIPHER_CTX* const gcm = cipher_.get();
     int written = 0;
-    return EVP_CipherInit_ex(gcm, EVP_aes_256_gcm(), nullptr, raw(key_), raw(nonce), encrypt) == 1 &&
+    return EVP_CipherInit_ex(gcm, EVP_aes_256_gcm(), nullptr, raw(key_), raw(nonce), encrypt) ==
+               1 &&
            EVP_CipherUpdate(gcm, nullptr, &written, raw(associated),
                             static_cast<int>(associated.size())) == 1 &&
            EVP_CipherUpdate(gcm, data, &written, data, static_cast<int>(body_bytes)) == 1 &&
@@ -87,9 +90,9 @@ class FrameSeal {
 // Returns the prefix and body of a frame; content that does not shrink is stored as it is.
 Bytes CompressFrame(ZSTD_CCtx* zstd, ByteView content, bool last) {
   Bytes frame(kFramePrefixBytes + ZSTD_compressBound(content.size()), '\0');
-  size_t length = ZSTD_compressCCtx(zstd, frame.data() + kFramePrefixBytes,
-                                    frame.size() - kFramePrefixBytes, content.data(),
-                                    content.size(), kZstdLevel);
+  size_t length =
+      ZSTD_compressCCtx(zstd, frame.data() + kFramePrefixBytes, frame.size() - kFramePrefixBytes,
+                        content.data(), content.size(), kZstdLevel);
   const bool compressed = ZSTD_isError(length) == 0 && length < content.size();
   if (!compressed) length = content.copy(frame.data() + kFramePrefixBytes, content.size());
   frame.resize(kFramePrefixBytes + length);
@@ -137,7 +140,8 @@ class Download {
 
 Result<const Keyring::Key*> KeyOfHeader(ByteView header, const Keyring& keys) {
   const ByteView covered = header.substr(0, kObjectHeaderBytes - 4);
-  if (!header.starts_with(kObjectMagic) || GetU32(covered.data() + covered.size()) != Crc32c(covered)) {
+  if (!header.starts_with(kObjectMagic) ||
+      GetU32(covered.data() + covered.size()) != Crc32c(covered)) {
     return Corruption("its header is damaged");
   }
   if (const auto format = static_cast<uint8_t>(header[7]); format != kObjectFormat) {

@@ -57,8 +57,9 @@ Status CheckBackupName(const std::string& name) {
       name.find_first_not_of(kAllowed) == std::string::npos) {
     return Status::Ok();
   }
-  return InvalidArgument("a backup's name must be 1 to 200 letters, digits, '-', '_' and '.', and "
-                         "must not begin with '.'");
+  return InvalidArgument(
+      "a backup's name must be 1 to 200 letters, digits, '-', '_' and '.', and "
+      "must not begin with '.'");
 }
 
 Bytes EncodeSegment(const Segment& segment) {

@@ -18,7 +18,8 @@ const Base::Stored* FindUploaded(const Base* last, const RemoteSnapshot& snapsho
   }
   const auto same = std::ranges::find(last->snapshot.files, wanted);
   if (same == last->snapshot.files.end()) return nullptr;
-  const Base::Stored& stored = last->stored[static_cast<size_t>(same - last->snapshot.files.begin())];
+  const Base::Stored& stored =
+      last->stored[static_cast<size_t>(same - last->snapshot.files.begin())];
   return std::ranges::binary_search(objects, stored.object) ? &stored : nullptr;
 }
 

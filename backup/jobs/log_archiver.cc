@@ -57,8 +57,8 @@ Result<LogArchiver::Collected> LogArchiver::CollectFrom(MemberLink* member) {
     for (const ByteView entry : data.entries) {
       const Result<wire::EntryView> view = wire::ParseEntry(entry);
       if (view.ok()) segment.end.time = std::max(segment.end.time, view->time);
-      const bool dropped = view.ok() && view->type == wire::EntryType::kCommit &&
-                           std::exchange(drop_entry_, false);
+      const bool dropped =
+          view.ok() && view->type == wire::EntryType::kCommit && std::exchange(drop_entry_, false);
       segment.entries.push_back(dropped ? ByteView() : entry);
     }
     segment.end.index = segment.end.index.Plus(data.entries.size());

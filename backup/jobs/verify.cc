@@ -137,7 +137,8 @@ Result<Verified> VerifyObjects(const Archive& archive) {
     });
   }
   Verified verified{reads.size() + inventory.bases.size(), inventory.unreadable};
-  if (verified.problems.empty()) verified.problems.push_back(PlanRestore(inventory, Latest()).status());
+  if (verified.problems.empty())
+    verified.problems.push_back(PlanRestore(inventory, Latest()).status());
   std::vector<Status> outcomes(reads.size());
   RETURN_IF_ERROR(ForEachInParallel(reads.size(), [&](size_t i) {
     outcomes[i] = reads[i]();

@@ -23,7 +23,8 @@ Result<Archive> OnlyArchive(const CommandContext& context) {
     if (!inventory.ok() || inventory->bases.empty()) continue;
     names += " (until " + TimeText(RestorableRanges(*inventory).back().to.time) + ")";
   }
-  return InvalidArgument("this location has archives of several clusters; name one by its id:" + names);
+  return InvalidArgument("this location has archives of several clusters; name one by its id:" +
+                         names);
 }
 
 Result<Json> ListCommand(const CommandContext& context) {

@@ -46,7 +46,8 @@ class CrashingStore final : public ObjectStore {
 
   Result<std::unique_ptr<Upload>> Create(const std::string& name) override {
     ASSIGN_OR_RETURN(auto upload, store_->Create(name));
-    return std::unique_ptr<Upload>(std::make_unique<CrashingUpload>(std::move(upload), &countdown_));
+    return std::unique_ptr<Upload>(
+        std::make_unique<CrashingUpload>(std::move(upload), &countdown_));
   }
   Result<Bytes> Read(const std::string& name, uint64_t offset, size_t length) override {
     countdown_.Step();

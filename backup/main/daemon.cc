@@ -141,10 +141,11 @@ Status Daemon::Maintain() {
   const env::Duration interval = context_.flags.base_interval;
   std::unique_lock lock(mu_);
   // The first base waits for the first segment, so that the log reaches back to it.
-  const bool due = !inventory_->segments.empty() &&
-                   (NeedsBase(*inventory_) ||
-                    (interval.count() > 0 && ToWallTime(inventory_->bases.back().mark.time) + interval <=
-                                                 ToWallTime(inventory_->segments.back().time)));
+  const bool due =
+      !inventory_->segments.empty() &&
+      (NeedsBase(*inventory_) ||
+       (interval.count() > 0 && ToWallTime(inventory_->bases.back().mark.time) + interval <=
+                                    ToWallTime(inventory_->segments.back().time)));
   lock.unlock();
   if (due) RETURN_IF_ERROR(Execute({"backup", AutomaticBaseName(now)}).status());
   if (env::SystemClock().Monotonic() < next_prune_) return Status::Ok();
@@ -172,7 +173,8 @@ Result<Json> Daemon::Execute(const Job& job) {
       TestRestore(context_.source, archive_, context_.flags.scratch_dir, context_.progress);
   metrics_->AddGauge("borealis_backup_restore_test_passed", "1 if the last tested restore passed.")
       .Set(tested.ok() ? 1 : 0);
-  metrics_->AddGauge("borealis_backup_restore_test_seconds", "Unix time of the last tested restore.")
+  metrics_
+      ->AddGauge("borealis_backup_restore_test_seconds", "Unix time of the last tested restore.")
       .Set(UnixSeconds(ToLogTime(env::SystemClock().Wall())));
   RETURN_IF_ERROR(tested.status());
   return Report(*tested);
@@ -181,7 +183,8 @@ Result<Json> Daemon::Execute(const Job& job) {
 void Daemon::RunJob(Job* job) {
   const Result<Json> result = Execute(*job);
   if (!result.ok()) {
-    logger_.Error("a job failed", {{"kind", job->kind}, {"name", job->name}, {"why", result.status()}});
+    logger_.Error("a job failed",
+                  {{"kind", job->kind}, {"name", job->name}, {"why", result.status()}});
     failures_->Add();
   }
   const std::lock_guard lock(mu_);
@@ -206,15 +209,17 @@ Result<Json> Daemon::Request(const Json& request) {
                                                                  : "";
   };
   const Job wanted{text("kind"), text("name"), text("id")};
-  if (wanted.kind != "backup" && wanted.kind != "test-restore") return InvalidArgument("no such job");
+  if (wanted.kind != "backup" && wanted.kind != "test-restore")
+    return InvalidArgument("no such job");
   if (wanted.kind == "test-restore" && context_.flags.scratch_dir.empty()) {
     return InvalidArgument("a tested restore needs --scratch-dir");
   }
   RETURN_IF_ERROR(CheckBackupName(wanted.name));
   const std::lock_guard lock(mu_);
   if (!inventory_) return Unavailable(archiving_.message());
-  auto job = std::ranges::find_if(
-      jobs_, [&](const Job& known) { return known.kind == wanted.kind && known.name == wanted.name && known.id == wanted.id; });
+  auto job = std::ranges::find_if(jobs_, [&](const Job& known) {
+    return known.kind == wanted.kind && known.name == wanted.name && known.id == wanted.id;
+  });
   if (job == jobs_.end()) {
     const bool front_ended =
         !jobs_.empty() && (jobs_.front().phase == "Completed" || jobs_.front().phase == "Failed");

@@ -23,9 +23,9 @@ class Daemon {
 
   // These may be called from any thread.
   Json Describe() const;
-  // Takes {"kind": "backup" or "test-restore", "name": ..., "id": ...}. Queues that job unless it is
-  // known, and returns its state, so a caller polls by asking again. A job without an id is queued
-  // again once its failure was reported.
+  // Takes {"kind": "backup" or "test-restore", "name": ..., "id": ...}. Queues that job unless it
+  // is known, and returns its state, so a caller polls by asking again. A job without an id is
+  // queued again once its failure was reported.
   Result<Json> Request(const Json& request);
 
  private:

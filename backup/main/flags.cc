@@ -116,7 +116,8 @@ struct ClusterFlags {
   Text tls_mode = tls::RegisterModeFlag(r);
 
   void Apply(Flags* flags) const {
-    if (!cluster.get().empty()) flags->cluster = OrRefuse(ClusterId::Parse(*cluster), "--cluster-id");
+    if (!cluster.get().empty())
+      flags->cluster = OrRefuse(ClusterId::Parse(*cluster), "--cluster-id");
     std::istringstream list(*members);
     for (std::string address; std::getline(list, address, ',');) {
       OrRefuse(env::ParseHostPort(address), "--members");
@@ -135,13 +136,13 @@ struct JobFlags {
   config::Param<int64_t> version =
       r.Int({"target-version", "Restores the commits up to this version."}, 0, 0, INT64_MAX);
   Text data_dir = r.String({"data-dir", "Data directory of the new cluster's first member."}, "");
-  config::Param<bool> if_empty =
-      r.Bool({"if-empty", "Succeeds without doing anything if --data-dir holds a database."}, false);
+  config::Param<bool> if_empty = r.Bool(
+      {"if-empty", "Succeeds without doing anything if --data-dir holds a database."}, false);
   Text scratch_dir = r.String({"scratch-dir", "Folder with room for a tested restore."}, "");
   Text report_file = r.String({"report-file", "File that also gets the result or the error."}, "");
-  config::Param<env::Duration> retention = r.Time(
-      {"retention", "How far back every time stays restorable."}, hours(7 * 24), seconds(0),
-      hours(100 * 366 * 24));
+  config::Param<env::Duration> retention =
+      r.Time({"retention", "How far back every time stays restorable."}, hours(7 * 24), seconds(0),
+             hours(100 * 366 * 24));
   config::Param<env::Duration> grace =
       r.Time({"retention-grace", "How long the objects of an expired backup stay."}, hours(24),
              seconds(0), hours(30 * 24));
@@ -171,8 +172,9 @@ struct JobFlags {
 
 struct DaemonFlags {
   config::Registry& r;
-  config::Param<env::Duration> archive_interval = r.Time(
-      {"archive-interval", "How often the log is archived."}, seconds(5), milliseconds(10), hours(1));
+  config::Param<env::Duration> archive_interval =
+      r.Time({"archive-interval", "How often the log is archived."}, seconds(5), milliseconds(10),
+             hours(1));
   config::Param<env::Duration> base_interval =
       r.Time({"base-interval", "A base is taken when the newest is this old. 0: only after a gap."},
              hours(24), seconds(0), hours(366 * 24));

@@ -32,12 +32,11 @@ void RegisterAdmin(rpc::AdminServer* admin, Daemon* daemon) {
       "/borealis.v1.BackupAdmin/Status",
       [daemon](const std::string&) -> Result<std::string> { return ToText(daemon->Describe()); },
       rpc::Access::kReads);
-  admin->HandleRaw("/borealis.v1.BackupAdmin/Request",
-                   [daemon](const std::string& text) -> Result<std::string> {
-                     ASSIGN_OR_RETURN(const Json job,
-                                      daemon->Request(Json::parse(text, nullptr, false)));
-                     return ToText(job);
-                   });
+  admin->HandleRaw(
+      "/borealis.v1.BackupAdmin/Request", [daemon](const std::string& text) -> Result<std::string> {
+        ASSIGN_OR_RETURN(const Json job, daemon->Request(Json::parse(text, nullptr, false)));
+        return ToText(job);
+      });
 }
 
 // Returns only if it cannot start.

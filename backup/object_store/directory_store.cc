@@ -37,14 +37,15 @@ class FileUpload final : public Upload {
 
 class DirectoryStore final : public ObjectStore {
  public:
-  DirectoryStore(env::FileSystem* files, std::string root) : files_(files), root_(std::move(root)) {}
+  DirectoryStore(env::FileSystem* files, std::string root)
+      : files_(files), root_(std::move(root)) {}
 
   Result<std::unique_ptr<Upload>> Create(const std::string& name) override {
     const std::string folder = env::DirName(PathOf(name));
     RETURN_IF_ERROR(files_->MakeDirs(folder));
-    const std::string hidden = "." +
-                               std::to_string(env::SystemClock().Wall().time_since_epoch().count()) +
-                               "-" + ToHex(env::SystemRandom().FillBytes(8));
+    const std::string hidden =
+        "." + std::to_string(env::SystemClock().Wall().time_since_epoch().count()) + "-" +
+        ToHex(env::SystemRandom().FillBytes(8));
     ASSIGN_OR_RETURN(auto file,
                      files_->Open(env::JoinPath(folder, hidden), env::OpenMode::kCreateNew));
     return std::unique_ptr<Upload>(

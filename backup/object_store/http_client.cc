@@ -47,7 +47,8 @@ Result<HttpReply> Perform(CURL* curl, const HttpRequest& request, const std::str
     curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);
   }
   if (request.method == "PUT" || request.method == "POST") {
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
+                     static_cast<curl_off_t>(request.body.size()));
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request.body.empty() ? "" : request.body.data());
   }
   const CURLcode code = curl_easy_perform(curl);

@@ -50,9 +50,9 @@ struct S3Options {
   std::string endpoint;  // http(s)://host[:port]; there is no default
   std::string region = "us-east-1";
   std::string bucket;
-  std::string prefix;        // of all names, without a '/' at either end; may be empty
-  bool host_style = false;   // bucket.host/name instead of host/bucket/name
-  std::string ca_file;       // replaces the system's certificate authorities
+  std::string prefix;       // of all names, without a '/' at either end; may be empty
+  bool host_style = false;  // bucket.host/name instead of host/bucket/name
+  std::string ca_file;      // replaces the system's certificate authorities
   // The first of these that is set supplies the credentials; else the AWS_* environment variables.
   std::string web_identity_token_file;  // exchanged at `sts_endpoint` for those of `role_arn`
   std::string credentials_dir;          // files named like those variables

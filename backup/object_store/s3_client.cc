@@ -42,7 +42,8 @@ Status StatusOfReply(const S3Request& request, const HttpReply& reply) {
       code == "InvalidToken") {
     return {Code::kUnauthenticated, "the store refused the credentials: " + text};
   }
-  const std::string explained = text + ": " + std::string(error.child_value("Message")).substr(0, 200);
+  const std::string explained =
+      text + ": " + std::string(error.child_value("Message")).substr(0, 200);
   if (code == "NoSuchBucket") return InvalidArgument(explained);
   if (reply.status == 404) return NotFound(explained);
   if (reply.status == 507) return ResourceExhausted(explained);
@@ -86,8 +87,9 @@ Result<HttpReply> S3Client::SendOnce(const S3Request& request) {
                    {{"host", host_}},
                    request.body};
   if (!request.range.empty()) http.headers["range"] = request.range;
-  SignRequest({request.method, path, query, request.body, options_.region, env::SystemClock().Wall()},
-              credentials, &http.headers);
+  SignRequest(
+      {request.method, path, query, request.body, options_.region, env::SystemClock().Wall()},
+      credentials, &http.headers);
   ASSIGN_OR_RETURN(HttpReply reply, http_.Send(http));
   RETURN_IF_ERROR(StatusOfReply(request, reply));
   return reply;

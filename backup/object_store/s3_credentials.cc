@@ -66,8 +66,9 @@ Status S3CredentialSource::AssumeRole() {
     const std::string code = xml.first_element_by_path("ErrorResponse/Error").child_value("Code");
     const bool transient = reply->status >= 500 || reply->status == 429 || code == "Throttling" ||
                            code == "IDPCommunicationError";
-    return {transient ? Code::kUnavailable : Code::kUnauthenticated,
-            "STS refused the web identity token: HTTP " + std::to_string(reply->status) + " " + code};
+    return {
+        transient ? Code::kUnavailable : Code::kUnauthenticated,
+        "STS refused the web identity token: HTTP " + std::to_string(reply->status) + " " + code};
   }
   const pugi::xml_node granted = xml.first_element_by_path(
       "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials");

@@ -29,7 +29,8 @@ std::string UriEncode(std::string_view text, bool keep_slashes) {
   for (const char c : text) {
     const bool alphanumeric =
         (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (alphanumeric || c == '-' || c == '.' || c == '_' || c == '~' || (keep_slashes && c == '/')) {
+    if (alphanumeric || c == '-' || c == '.' || c == '_' || c == '~' ||
+        (keep_slashes && c == '/')) {
       out += c;
     } else {
       const auto byte = static_cast<uint8_t>(c);
@@ -74,7 +75,8 @@ void SignRequest(const RequestToSign& request, const S3Credentials& credentials,
   const Bytes signature =
       HmacSha256(key, "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + Sha256Hex(canonical));
   (*headers)["authorization"] = "AWS4-HMAC-SHA256 Credential=" + credentials.access_key_id + "/" +
-                                scope + ",SignedHeaders=" + names + ",Signature=" + ToHex(signature);
+                                scope + ",SignedHeaders=" + names +
+                                ",Signature=" + ToHex(signature);
 }
 
 }  // namespace borealis::backup

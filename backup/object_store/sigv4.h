@@ -35,6 +35,7 @@ struct RequestToSign {
   env::WallTime time;
 };
 // Adds the x-amz-* headers and "authorization" to `headers`, which must contain "host".
-void SignRequest(const RequestToSign& request, const S3Credentials& credentials, StringMap* headers);
+void SignRequest(const RequestToSign& request, const S3Credentials& credentials,
+                 StringMap* headers);
 
 }  // namespace borealis::backup

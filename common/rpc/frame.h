@@ -34,7 +34,14 @@ void AppendFrameHeader(Bytes* out, uint8_t type, uint64_t request_id, ByteView p
 Result<FrameHeader> ParseFrameHeader(const char* data, size_t payload_max);
 
 // Who is at the other end. Matches the URI SAN of certificates (design, "Identity").
-enum class Role : uint8_t { kMember = 1, kWriter = 2, kOperator = 3, kAdmin = 4, kChaos = 5, kBackup = 6 };
+enum class Role : uint8_t {
+  kMember = 1,
+  kWriter = 2,
+  kOperator = 3,
+  kAdmin = 4,
+  kChaos = 5,
+  kBackup = 6
+};
 std::string_view RoleName(Role role);
 
 // The versions of the frames' payloads that this program speaks.

@@ -100,7 +100,8 @@ class ServerCheck final : public grpc::experimental::ExternalCertificateVerifier
                                                 peer.cluster.ToString() + ", and this is cluster " +
                                                 own.ToString());
     }
-    if (peer.role == "member" || peer.role == "writer" || peer.role == "backup") return Status::Ok();
+    if (peer.role == "member" || peer.role == "writer" || peer.role == "backup")
+      return Status::Ok();
     return Status(Code::kUnauthenticated,
                   "the certificate is of " + pki::ToText(peer) + ", no member and no writer");
   }

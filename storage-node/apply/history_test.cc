@@ -80,7 +80,8 @@ TEST(TimelineTest, OldSamplesAreThinnedToOneASecondAndNeverTooNew) {
     timeline.Record(Version(n));
   }
   for (uint64_t n = 1; n <= kCommits; n += 37) {
-    const uint64_t found = timeline.VersionAt(LogTime(n * kMillisecond)).value_or(Version()).value();
+    const uint64_t found =
+        timeline.VersionAt(LogTime(n * kMillisecond)).value_or(Version()).value();
     ASSERT_LE(found, n);
     ASSERT_LE(n - found, n > 10'000 ? 0u : 1000u);
   }

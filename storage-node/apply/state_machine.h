@@ -67,7 +67,7 @@ struct Decided {
   Incarnation allocated;                          // Incarnation/allocate; none: refused by rank
   bool fenced = false;                            // Incarnation/fence: it existed
   wire::LockState lock = wire::LockState::kNone;  // Lock: where that request stands now
-  Code hold = Code::kOk;  // Hold: why it was refused
+  Code hold = Code::kOk;                          // Hold: why it was refused
 };
 
 class StateMachine {

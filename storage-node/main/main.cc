@@ -181,7 +181,8 @@ replica::Scrubber::Options ScrubOptions(const Flags& flags, const replica::Envir
 
 Status AdoptOtherClustersData(const Flags& flags, const replica::Environment& environment) {
   if (flags.force_bootstrap_from) {
-    RETURN_IF_ERROR(replica::SeedFromMember(flags.replica, environment, *flags.force_bootstrap_from));
+    RETURN_IF_ERROR(
+        replica::SeedFromMember(flags.replica, environment, *flags.force_bootstrap_from));
   }
   return replica::AdoptSeed(flags.replica, environment);
 }

@@ -166,7 +166,8 @@ void Replica::ProposeQueued() {
   // The planted bug decides at append, so everything before must have been decided.
   if (machine_->index() != raft_->last_index()) return;
 #endif
-  std::vector<raft::ProposedEntry> entries = proposals_.TakeEntries(options_.entry_bytes_max, Stamp());
+  std::vector<raft::ProposedEntry> entries =
+      proposals_.TakeEntries(options_.entry_bytes_max, Stamp());
 #if BOREALIS_PLANT_ACK_BEFORE_QUORUM
   std::vector<raft::Payload> payloads;
   for (const raft::ProposedEntry& entry : entries) payloads.push_back(entry.payload);

@@ -15,8 +15,8 @@ void Replica::MoveHorizon() {
   });
   if (!is_leader() || !own_term_certified_) return;
   const HorizonKeeper::Decision decision =
-      horizon_keeper_.Decide(machine_->verdict_table().Live(), HorizonLimit(),
-                             machine_->horizon(), env_.loop->clock().Monotonic());
+      horizon_keeper_.Decide(machine_->verdict_table().Live(), HorizonLimit(), machine_->horizon(),
+                             env_.loop->clock().Monotonic());
   for (const Incarnation incarnation : decision.fence) {
     env_.logger.Warning("a writer that was silent is fenced", {{"incarnation", incarnation}});
     Fence(incarnation, [](Status) {});  // looked at again in a moment

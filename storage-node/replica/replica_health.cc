@@ -71,7 +71,8 @@ void Replica::OnHealthFrame(MemberId from, ByteView payload) {
   health_.OnReport(from, *report, now);
   levels_.OnReport(from, report->level_max, now);
   if (report->wall != 0) {
-    log_clock_.OnReport(from, env::WallTime(env::Duration(static_cast<int64_t>(report->wall))), now);
+    log_clock_.OnReport(from, env::WallTime(env::Duration(static_cast<int64_t>(report->wall))),
+                        now);
   }
 }
 

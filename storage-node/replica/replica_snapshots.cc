@@ -132,8 +132,9 @@ void Replica::OnSnapshotReady(const wire::SnapshotManifest& manifest) {
 // Waits, with everything else held, until no write and no apply is in flight and nobody works with
 // log, store and saved state in the background. Each of those ends by itself.
 void Replica::TrySwitch() {
-  const bool quiet = writer_->Idle() && deferred_.empty() && log_reads_ == 0 && !trimmer_->running() &&
-                     !source_->making() && store_->applied().index == machine_->index();
+  const bool quiet = writer_->Idle() && deferred_.empty() && log_reads_ == 0 &&
+                     !trimmer_->running() && !source_->making() &&
+                     store_->applied().index == machine_->index();
   if (!quiet) {
     env_.loop->RunAfter(std::chrono::milliseconds(2), [alive = alive_] {
       if (*alive != nullptr) (*alive)->SchedulePump();
