@@ -32,4 +32,10 @@ CredentialsByAddress::Pointer CredentialsByAddress::For(const std::string& addre
   return found == of_group_.end() ? fallback_ : found->second;
 }
 
+CredentialsByAddress::Pointer CredentialsByAddress::OfGroup(const std::string& group) const {
+  const std::lock_guard lock(mu_);
+  const auto found = of_group_.find(group);
+  return found == of_group_.end() ? nullptr : found->second;
+}
+
 }  // namespace borealis::nodes

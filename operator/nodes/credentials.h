@@ -24,6 +24,8 @@ class CredentialsByAddress {
   void Set(const std::string& group, Pointer credentials);
   void SetTargets(const std::string& group, const std::map<std::string, Target>& targets);
   Pointer For(const std::string& address) const;
+  // Returns null if the group has none.
+  Pointer OfGroup(const std::string& group) const;
 
  private:
   const Pointer fallback_;

@@ -130,6 +130,13 @@ class GrpcNodes final : public Nodes {
         .status();
   }
 
+  Result<std::string> CallBackup(const std::string& tls_group, const std::string& address,
+                                 const std::string& method, std::string request) override {
+    // These calls are rare, so no connection is kept for them.
+    return rpc::AdminClient(credentials_.OfGroup(tls_group))
+        .CallRaw(address, "/borealis.v1.BackupAdmin/" + method, std::move(request), kCallTimeout);
+  }
+
   Result<uint64_t> Scrub(const std::string& address) override {
     ASSIGN_OR_RETURN(const v1::ScrubResponse response,
                      (client_->Call<v1::ScrubRequest, v1::ScrubResponse>(

@@ -40,12 +40,12 @@ int64_t PodView::ready_changed_at() const {
 
 const Json& PodView::container_spec() const {
   return FindEntry(kube::At(pod_, {"spec", "containers"}), "name",
-                   is_member() ? "storage" : "writer");
+                   container_name());
 }
 
 const Json& PodView::container_status() const {
   return FindEntry(kube::At(pod_, {"status", "containerStatuses"}), "name",
-                   is_member() ? "storage" : "writer");
+                   container_name());
 }
 
 std::string PodView::waiting_reason() const {

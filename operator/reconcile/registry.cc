@@ -1,6 +1,7 @@
 // The operator's table of contents: its controllers, and the features of a cluster.
 #include <memory>
 
+#include "operator/reconcile/backup/backup.h"
 #include "operator/reconcile/chaostest/reconciler.h"
 #include "operator/reconcile/cluster/feature.h"
 #include "operator/reconcile/cluster/reconciler.h"
@@ -29,14 +30,14 @@ Controller ChaosTestController(const Context& context) {
 std::vector<Controller> Controllers(const Context& context) {
   return {
       ClusterController(context),  ServingController(context),      InitdbController(context),
-      DatabaseController(context), DatabaseRoleController(context), ChaosTestController(context),
+      DatabaseController(context), DatabaseRoleController(context), ChaosTestController(context), BackupController(context), ScheduledBackupController(context), FinalBackupController(context),
   };
 }
 
 const std::vector<Feature>& Features() {
   static const std::vector<Feature> features = {
       ReadersFeature(),    TlsFeature(),           SecretsFeature(),
-      ParametersFeature(), NetworkPolicyFeature(), AutoscalingFeature(),
+      ParametersFeature(), NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(), ArchiveFeature(),
   };
   return features;
 }

@@ -54,7 +54,7 @@ spec:
               deletionPolicy:
                 type: string
                 default: Retain
-                enum: [Retain, Delete]
+                enum: [Retain, Delete, Snapshot]
                 description: What becomes of the volumes when the cluster is deleted.
               writers:
                 type: object
@@ -228,10 +228,119 @@ spec:
                 default: {}
                 properties:
                   enabled: {type: boolean, default: false, description: Whether members and writers answer the fault hooks of a ChaosTest. Never in production.}
-              hibernate: {type: boolean, description: 'While true the cluster has no pods. Its volumes, Services and Secrets stay.'}
+              backup:
+                type: object
+                description: Archives the log continuously and takes base backups. One of s3 and volume says where.
+                x-kubernetes-validations:
+                - {rule: has(self.s3) != has(self.volume), message: spec.backup needs exactly one of s3 and volume}
+                properties:
+                  s3:
+                    type: object
+                    required: [endpoint, bucket]
+                    x-kubernetes-validations:
+                    - {rule: has(self.credentialsSecret) != has(self.webIdentity), message: s3 needs exactly one of credentialsSecret and webIdentity}
+                    properties:
+                      endpoint: {type: string, maxLength: 300, pattern: '^https?://[^/@?# ]+/?$', description: 'The S3 server, as http(s)://host[:port].'}
+                      bucket: {type: string, maxLength: 255, pattern: '^[A-Za-z0-9._-]+$', description: The bucket must exist.}
+                      prefix: {type: string, maxLength: 500, description: A folder in the bucket. Each cluster writes below it into a folder named by its UUID.}
+                      region: {type: string, maxLength: 63, default: us-east-1, pattern: '^[A-Za-z0-9._-]+$'}
+                      addressing:
+                        type: string
+                        default: Path
+                        enum: [Path, Host]
+                        description: Whether the bucket is named in the path or in the host name.
+                      credentialsSecret: {type: string, minLength: 1, maxLength: 253, description: A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.}
+                      caSecret: {type: string, minLength: 1, maxLength: 253, description: 'A Secret with the key ca.crt, for a server with a private CA.'}
+                      webIdentity:
+                        type: object
+                        description: Exchanges a service account's token for credentials.
+                        required: [roleArn, stsEndpoint, serviceAccountName]
+                        properties:
+                          roleArn: {type: string, minLength: 1, maxLength: 2048}
+                          stsEndpoint: {type: string, maxLength: 300, pattern: '^https?://[^/@?# ]+/?$'}
+                          serviceAccountName: {type: string, minLength: 1, maxLength: 253}
+                          audience: {type: string, default: sts.amazonaws.com, maxLength: 253}
+                  volume:
+                    type: object
+                    required: [claimName]
+                    properties:
+                      claimName: {type: string, minLength: 1, maxLength: 253, description: An existing PersistentVolumeClaim.}
+                  keySecret: {type: string, minLength: 1, maxLength: 253, description: 'A Secret whose key `key` holds the encryption keys, one a line. Keep a copy elsewhere; nothing can be restored without it.'}
+                  retentionDays: {type: integer, default: 7, minimum: 1, maximum: 36500, description: How far back every time stays restorable.}
+                  baseIntervalHours: {type: integer, default: 24, minimum: 0, maximum: 8760, description: 'A base backup is taken when the newest is this old. 0, only the first and after a gap.'}
+                  podTemplate:
+                    type: object
+                    description: Merged over the pod, whose container is named backup.
+                    properties:
+                      spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
               bootstrap:
                 type: object
+                x-kubernetes-validations:
+                - {rule: '!has(self.restore) || !has(self.clone)', message: spec.bootstrap takes only one of restore and clone}
                 properties:
+                  restore:
+                    type: object
+                    description: Fills the new cluster from an archive. Without a target it restores the latest state. It can be corrected until the restore has succeeded.
+                    x-kubernetes-validations:
+                    - {rule: has(self.s3) != has(self.volume), message: spec.bootstrap.restore needs exactly one of s3 and volume}
+                    - {rule: '[has(self.time), has(self.version), has(self.backupName)].filter(given, given).size() <= 1', message: 'give at most one of time, version and backupName'}
+                    properties:
+                      s3:
+                        type: object
+                        required: [endpoint, bucket]
+                        x-kubernetes-validations:
+                        - {rule: has(self.credentialsSecret) != has(self.webIdentity), message: s3 needs exactly one of credentialsSecret and webIdentity}
+                        properties:
+                          endpoint: {type: string, maxLength: 300, pattern: '^https?://[^/@?# ]+/?$', description: 'The S3 server, as http(s)://host[:port].'}
+                          bucket: {type: string, maxLength: 255, pattern: '^[A-Za-z0-9._-]+$', description: The bucket must exist.}
+                          prefix: {type: string, maxLength: 500, description: A folder in the bucket. Each cluster writes below it into a folder named by its UUID.}
+                          region: {type: string, maxLength: 63, default: us-east-1, pattern: '^[A-Za-z0-9._-]+$'}
+                          addressing:
+                            type: string
+                            default: Path
+                            enum: [Path, Host]
+                            description: Whether the bucket is named in the path or in the host name.
+                          credentialsSecret: {type: string, minLength: 1, maxLength: 253, description: A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.}
+                          caSecret: {type: string, minLength: 1, maxLength: 253, description: 'A Secret with the key ca.crt, for a server with a private CA.'}
+                          webIdentity:
+                            type: object
+                            description: Exchanges a service account's token for credentials.
+                            required: [roleArn, stsEndpoint, serviceAccountName]
+                            properties:
+                              roleArn: {type: string, minLength: 1, maxLength: 2048}
+                              stsEndpoint: {type: string, maxLength: 300, pattern: '^https?://[^/@?# ]+/?$'}
+                              serviceAccountName: {type: string, minLength: 1, maxLength: 253}
+                              audience: {type: string, default: sts.amazonaws.com, maxLength: 253}
+                      volume:
+                        type: object
+                        required: [claimName]
+                        properties:
+                          claimName: {type: string, minLength: 1, maxLength: 253, description: An existing PersistentVolumeClaim.}
+                      keySecret: {type: string, minLength: 1, maxLength: 253, description: 'A Secret whose key `key` holds the encryption keys, one a line. Keep a copy elsewhere; nothing can be restored without it.'}
+                      clusterId: {type: string, format: uuid, description: The source's UUID. Needed if the location holds the archives of several clusters.}
+                      time: {type: string, format: date-time, description: Restores the commits up to this time.}
+                      version: {type: integer, format: int64, minimum: 1, description: Restores the commits up to this version.}
+                      backupName: {type: string, minLength: 1, maxLength: 200, description: 'Restores this base backup, a Backup''s status.backupName.'}
+                      podTemplate:
+                        type: object
+                        description: Merged over the pod, whose container is named backup.
+                        properties:
+                          spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                  clone:
+                    type: object
+                    description: Fills the new cluster with a copy of a running one in the same namespace.
+                    required: [clusterRef]
+                    properties:
+                      clusterRef:
+                        type: object
+                        required: [name]
+                        properties:
+                          name: {type: string, minLength: 1, maxLength: 40}
+                      podTemplate:
+                        type: object
+                        description: Merged over the pod, whose container is named backup.
+                        properties:
+                          spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
                   initdb:
                     type: object
                     description: The database and login role that a new cluster starts with. The Secret <cluster>-app has their connection details.
@@ -262,6 +371,7 @@ spec:
                         maxItems: 256
                         items: {type: string, minLength: 1, maxLength: 65536}
                         description: Statements that run once, in one transaction, as the owner in that database. One statement an item.
+              hibernate: {type: boolean, description: 'While true the cluster has no pods. Its volumes, Services and Secrets stay.'}
               parameters:
                 type: object
                 properties:
@@ -477,6 +587,8 @@ spec:
                     start: {type: string, pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', description: 'Time of day in UTC, such as 02:00.'}
                     durationMinutes: {type: integer, default: 180, minimum: 5, maximum: 1440}
             x-kubernetes-validations:
+            - {rule: self.deletionPolicy != 'Snapshot' || has(self.backup), message: deletionPolicy Snapshot needs spec.backup}
+            - {rule: (has(self.bootstrap) && has(self.bootstrap.restore)) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.restore)) && (has(self.bootstrap) && has(self.bootstrap.clone)) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.clone)), message: 'spec.bootstrap.restore and clone fill a new cluster, and cannot be added or removed later'}
             - {rule: '(has(self.bootstrap) && has(self.bootstrap.initdb) ? [self.bootstrap.initdb.database, self.bootstrap.initdb.owner] : [''app'', ''app'']) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.initdb) ? [oldSelf.bootstrap.initdb.database, oldSelf.bootstrap.initdb.owner] : [''app'', ''app''])', message: bootstrap.initdb.database and owner cannot be changed; create a Database for another one}
           status:
             type: object
@@ -562,6 +674,40 @@ spec:
                     what: {type: string}
                     since: {type: string, format: date-time}
                     resolve: {type: string, description: What would resolve it.}
+              backup:
+                type: object
+                description: Refreshed once a minute.
+                properties:
+                  restorable:
+                    type: array
+                    description: The ranges within which every time and version can be restored.
+                    items:
+                      type: object
+                      properties:
+                        from: {type: string, format: date-time}
+                        to: {type: string, format: date-time}
+                        fromVersion: {type: integer, format: int64}
+                        toVersion: {type: integer, format: int64}
+                  lastBackup:
+                    type: object
+                    properties:
+                      name: {type: string}
+                      time: {type: string, format: date-time}
+                      version: {type: integer, format: int64}
+                      member: {type: integer, format: int64}
+                      sizeBytes: {type: integer, format: int64}
+                      uploadedBytes: {type: integer, format: int64}
+              bootstrap:
+                type: object
+                description: How far a restore or clone is, and what it restored.
+                properties:
+                  phase:
+                    type: string
+                    enum: [Restoring, Growing, Completed, Skipped]
+                  sourceClusterId: {type: string}
+                  backup: {type: string}
+                  time: {type: string, format: date-time}
+                  version: {type: integer, format: int64}
               parameters:
                 type: object
                 properties:
