@@ -64,6 +64,7 @@ void Entry(ByteView input) {
       return RoundTrip(body, DecodeResolve, EncodeResolve);
     case EntryType::kIncarnation:
       return RoundTrip(body, DecodeIncarnation, EncodeIncarnation);
+    case EntryType::kOldestBase:
     case EntryType::kHorizon:
       return RoundTrip(body, DecodeHorizon, EncodeHorizon);
     case EntryType::kVerdictWatermark:

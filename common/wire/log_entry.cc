@@ -51,6 +51,8 @@ std::string_view EntryTypeName(EntryType type) {
       return "level";
     case EntryType::kHold:
       return "hold";
+    case EntryType::kOldestBase:
+      return "oldest_base";
   }
   return kUnknownTypeName;
 }

@@ -41,7 +41,8 @@ enum class EntryType : uint8_t {
   kLock = 10,
   kLimits = 11,
   kLevel = 12,
-  kHold = 17,  // history.h
+  kHold = 17,        // history.h
+  kOldestBase = 18,  // with the body of a Horizon entry
 };
 
 std::string_view EntryTypeName(EntryType type);

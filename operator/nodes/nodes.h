@@ -137,8 +137,8 @@ class Nodes {
                                                      bool /*dry_run*/) {
     return Unsupported("these nodes take no parameters");
   }
-  // Calls a method of BackupAdmin, whose messages are JSON, at a backup pod. It uses the credentials
-  // of `tls_group`, or no TLS if that is empty.
+  // Calls a method of BackupAdmin, whose messages are JSON, at a backup pod. It uses the
+  // credentials of `tls_group`, or no TLS if that is empty.
   virtual Result<std::string> CallBackup(const std::string& /*tls_group*/,
                                          const std::string& /*address*/,
                                          const std::string& /*method*/, std::string /*request*/) {

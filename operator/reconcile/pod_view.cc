@@ -39,13 +39,11 @@ int64_t PodView::ready_changed_at() const {
 }
 
 const Json& PodView::container_spec() const {
-  return FindEntry(kube::At(pod_, {"spec", "containers"}), "name",
-                   container_name());
+  return FindEntry(kube::At(pod_, {"spec", "containers"}), "name", container_name());
 }
 
 const Json& PodView::container_status() const {
-  return FindEntry(kube::At(pod_, {"status", "containerStatuses"}), "name",
-                   container_name());
+  return FindEntry(kube::At(pod_, {"status", "containerStatuses"}), "name", container_name());
 }
 
 std::string PodView::waiting_reason() const {

@@ -41,7 +41,9 @@ class PodView {
 
  private:
   std::string phase() const { return kube::TextAt(pod_, {"status", "phase"}); }
-  std::string container_name() const { return is_member() || role() == "backup" ? role() : "writer"; }
+  std::string container_name() const {
+    return is_member() || role() == "backup" ? role() : "writer";
+  }
 
   const Json& pod_;
 };

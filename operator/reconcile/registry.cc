@@ -29,15 +29,18 @@ Controller ChaosTestController(const Context& context) {
 
 std::vector<Controller> Controllers(const Context& context) {
   return {
-      ClusterController(context),  ServingController(context),      InitdbController(context),
-      DatabaseController(context), DatabaseRoleController(context), ChaosTestController(context), BackupController(context), ScheduledBackupController(context), FinalBackupController(context),
+      ClusterController(context),      ServingController(context),
+      InitdbController(context),       DatabaseController(context),
+      DatabaseRoleController(context), ChaosTestController(context),
+      BackupController(context),       ScheduledBackupController(context),
+      FinalBackupController(context),
   };
 }
 
 const std::vector<Feature>& Features() {
   static const std::vector<Feature> features = {
-      ReadersFeature(),    TlsFeature(),           SecretsFeature(),
-      ParametersFeature(), NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(), ArchiveFeature(),
+      ReadersFeature(),       TlsFeature(),         SecretsFeature(),   ParametersFeature(),
+      NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(), ArchiveFeature(),
   };
   return features;
 }

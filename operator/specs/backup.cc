@@ -56,7 +56,8 @@ class BackupPodSpec {
 
   // `place` is spec.backup or spec.bootstrap.restore.
   void UseArchive(const Json& place, bool read_only) {
-    if (place.contains("keySecret")) Flag("key-file", MountSecret("key", place["keySecret"]) + "/key");
+    if (place.contains("keySecret"))
+      Flag("key-file", MountSecret("key", place["keySecret"]) + "/key");
     if (place.contains("s3")) return UseS3(place["s3"]);
     const Json claim = {{"claimName", place.at("volume").at("claimName")}};
     Flag("archive", Mount("archive", {{"persistentVolumeClaim", claim}}, read_only));
@@ -100,7 +101,8 @@ class BackupPodSpec {
     Flag("s3-endpoint", s3.value("endpoint", ""));
     Flag("s3-region", s3.value("region", ""));
     Flag("s3-addressing", s3.value("addressing", "") == "Host" ? "host" : "path");
-    if (s3.contains("caSecret")) Flag("s3-ca-file", MountSecret("s3-ca", s3["caSecret"]) + "/ca.crt");
+    if (s3.contains("caSecret"))
+      Flag("s3-ca-file", MountSecret("s3-ca", s3["caSecret"]) + "/ca.crt");
     if (s3.contains("credentialsSecret")) {
       Flag("s3-credentials-dir", MountSecret("s3", s3["credentialsSecret"]));
     }
@@ -147,8 +149,10 @@ Result<Json> BackupPod(const api::Cluster& cluster, const Identity& identity,
   if (!pull_secrets.empty()) pod.spec()["imagePullSecrets"] = pull_secrets;
   // It holds nothing, and two at once do no harm, so it leaves a lost node soon.
   for (const char* taint : {"node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"}) {
-    pod.spec()["tolerations"].push_back(
-        {{"key", taint}, {"operator", "Exists"}, {"effect", "NoExecute"}, {"tolerationSeconds", 15}});
+    pod.spec()["tolerations"].push_back({{"key", taint},
+                                         {"operator", "Exists"},
+                                         {"effect", "NoExecute"},
+                                         {"tolerationSeconds", 15}});
   }
   return pod.Finish(Metadata(cluster, BackupPodName(cluster.name), kBackupRole, true), backup);
 }
@@ -159,17 +163,18 @@ Result<Json> RestorePod(const api::Cluster& cluster, const Identity& identity,
   BackupPodSpec pod("restore", inputs);
   pod.UseArchive(restore, /*read_only=*/true);
   pod.FillFirstMember(cluster, identity);
-  for (const auto& [field, flag] : {std::pair("clusterId", "cluster-id"),
-                                    std::pair("time", "target-time"),
-                                    std::pair("backupName", "name")}) {
+  for (const auto& [field, flag] :
+       {std::pair("clusterId", "cluster-id"), std::pair("time", "target-time"),
+        std::pair("backupName", "name")}) {
     if (restore.contains(field)) pod.Flag(flag, restore.value(field, ""));
   }
   if (restore.contains("version")) pod.Flag("target-version", restore["version"].dump());
   return pod.Finish(Metadata(cluster, RestorePodName(cluster), kBackupRole, true), restore);
 }
 
-Result<Json> ClonePod(const api::Cluster& cluster, const Identity& identity, const PodInputs& inputs,
-                      const api::Cluster& source, const std::string& source_id) {
+Result<Json> ClonePod(const api::Cluster& cluster, const Identity& identity,
+                      const PodInputs& inputs, const api::Cluster& source,
+                      const std::string& source_id) {
   BackupPodSpec pod("clone", inputs);
   pod.UseSource(source, source_id);
   pod.FillFirstMember(cluster, identity);

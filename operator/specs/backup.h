@@ -23,7 +23,8 @@ Result<Json> RestorePod(const api::Cluster& cluster, const Identity& identity,
                         const PodInputs& inputs);
 // Returns the pod that fills it from `source`. It has the source's label and certificate, by which
 // the source's members admit it.
-Result<Json> ClonePod(const api::Cluster& cluster, const Identity& identity, const PodInputs& inputs,
-                      const api::Cluster& source, const std::string& source_id);
+Result<Json> ClonePod(const api::Cluster& cluster, const Identity& identity,
+                      const PodInputs& inputs, const api::Cluster& source,
+                      const std::string& source_id);
 
 }  // namespace borealis::specs

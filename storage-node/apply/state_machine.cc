@@ -136,6 +136,8 @@ Status StateMachine::Dispatch(ByteView payload, StoredReader* stored, CertifiedE
       return IncarnationEntry(view.body, entry, decided);
     case wire::EntryType::kHorizon:
       return HorizonEntry(view.body);
+    case wire::EntryType::kOldestBase:
+      return OldestBaseEntry(view.body);
     case wire::EntryType::kHold:
       return HoldEntry(view.body, decided);
     case wire::EntryType::kVerdictWatermark: {

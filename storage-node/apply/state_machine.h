@@ -134,6 +134,8 @@ class StateMachine {
   // state_machine_history.cc
   Status AdvanceTime(wire::LogTime time);
   Status HorizonEntry(ByteView body);
+  Status OldestBaseEntry(ByteView body);
+  void ForgetBasesBelow(Version base);
   Status HoldEntry(ByteView body, Decided* decided);
   // state_machine_large.cc. All work on accesses_, those of the request.
   certifier::Decision JudgeRequest(const wire::RequestView& view);

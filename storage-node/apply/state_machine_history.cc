@@ -21,11 +21,23 @@ Status StateMachine::HorizonEntry(ByteView body) {
   }
   horizon_ = std::max(horizon_, horizon);
   timeline_.DropBelow(horizon_);
-  if (level_ >= wire::kLevel2) {
-    certifier_.retained()->SetHorizon(horizon_);
-    large_.CoarsenTo(horizon_);
-  }
+  if (level_ >= wire::kLevel2) ForgetBasesBelow(horizon_);
   return Status::Ok();
+}
+
+// History keeps the horizon an hour behind the transactions that can still commit. The certifier
+// need not remember for that long.
+Status StateMachine::OldestBaseEntry(ByteView body) {
+  ASSIGN_OR_RETURN(const Version base, wire::DecodeHorizon(body));
+  if (base > version()) return Corruption("oldest base above the version");
+  ForgetBasesBelow(base);
+  return Status::Ok();
+}
+
+void StateMachine::ForgetBasesBelow(Version base) {
+  base = std::max(base, certifier_.retained()->horizon());
+  certifier_.retained()->SetHorizon(base);
+  large_.CoarsenTo(base);
 }
 
 Status StateMachine::HoldEntry(ByteView body, Decided* decided) {

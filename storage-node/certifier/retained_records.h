@@ -34,6 +34,7 @@ class RetainedRecords {
   // These versions of a key have left the window, whose floor is now `floor`.
   void NoteFolded(uint64_t hash, const ModeVersions& versions, Version floor);
   void SetHorizon(Version horizon);
+  Version horizon() const { return horizon_; }
 
   // Returns true only if none of `modes` was recorded on the key in (base, floor].
   bool RulesOut(ByteView index_prefix, uint64_t hash, uint8_t modes, Version base) const;

@@ -39,8 +39,8 @@ class HorizonKeeper {
     std::optional<Version> propose;  // above the horizon
     std::vector<Incarnation> fence;
   };
-  // `live`: allocated and not fenced, ascending; `certified`: the state machine's version, or
-  // less where history is to be kept; `horizon`: its horizon.
+  // `live`: allocated and not fenced, ascending; `certified`: the state machine's version,
+  // `horizon` its horizon.
   Decision Decide(const std::vector<Incarnation>& live, Version certified, Version horizon,
                   env::MonotonicTime now);
 

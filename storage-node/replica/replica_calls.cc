@@ -15,15 +15,27 @@ void Replica::MoveHorizon() {
   });
   if (!is_leader() || !own_term_certified_) return;
   const HorizonKeeper::Decision decision =
-      horizon_keeper_.Decide(machine_->verdict_table().Live(), HorizonLimit(), machine_->horizon(),
-                             env_.loop->clock().Monotonic());
+      horizon_keeper_.Decide(machine_->verdict_table().Live(), machine_->version(),
+                             machine_->horizon(), env_.loop->clock().Monotonic());
   for (const Incarnation incarnation : decision.fence) {
     env_.logger.Warning("a writer that was silent is fenced", {{"incarnation", incarnation}});
     Fence(incarnation, [](Status) {});  // looked at again in a moment
   }
-  if (!decision.propose || std::exchange(horizon_proposed_, true)) return;
-  ProposeOther(wire::EncodeHorizon(*decision.propose),
-               [this](const Result<apply::Decided>&) { horizon_proposed_ = false; });
+  if (!decision.propose || horizon_proposed_) return;
+  const auto propose = [this](Bytes entry) {
+    horizon_proposed_ = true;
+    ProposeOther(std::move(entry),
+                 [this](const Result<apply::Decided>&) { horizon_proposed_ = false; });
+  };
+  const Version promised = *decision.propose;
+  const Version horizon = std::min(promised, HorizonLimit());
+  if (horizon > machine_->horizon()) propose(wire::EncodeHorizon(horizon));
+  const auto* retained = machine_->certifier().retained();
+  if (retained != nullptr && promised > std::max(horizon, retained->horizon())) {
+    Bytes body;
+    PutU64(&body, promised.value());
+    propose(wire::EncodeEntry(wire::EntryType::kOldestBase, body));
+  }
 }
 
 Result<Version> Replica::Promise(Incarnation incarnation, Version version) {

@@ -46,12 +46,14 @@ std::vector<Json> BackupsOf(const Run& run) {
 void PollArchive(Run& run, const Json& pod) {
   ArchiveMemory& memory = run.State<ArchiveMemory>();
   std::string subject = kube::Uid(pod) + (PodReady(pod) ? "+" : "-");
-  for (const Json& backup : BackupsOf(run)) subject += BackupHasEnded(backup) ? kube::Uid(backup) : "";
+  for (const Json& backup : BackupsOf(run))
+    subject += BackupHasEnded(backup) ? kube::Uid(backup) : "";
   const auto period = [&] {
     return memory.health.healthy() ? kHealthyPollSeconds : kUnhealthyPollSeconds;
   };
   if (subject != memory.asked_for || run.context.now() >= memory.asked_at + period()) {
-    const Result<Json> answer = CallBackupPod(run.context, run.cluster.ns, run.cluster.name, "Status");
+    const Result<Json> answer =
+        CallBackupPod(run.context, run.cluster.ns, run.cluster.name, "Status");
     const ArchiveHealth health = HealthOf(answer);
     if (memory.health.healthy() && !health.healthy()) {
       run.Event("Warning", "BackupUnhealthy", health.message);

@@ -34,13 +34,15 @@ class BackupStep {
   }
 
   Result<Json> Ask(const char* kind) const {
-    return CallBackupPod(context_, kube::Namespace(backup_), cluster_, "Request",
-                         {{"kind", kind}, {"name", Recorded("backupName")}, {"id", kube::Uid(backup_)}});
+    return CallBackupPod(
+        context_, kube::Namespace(backup_), cluster_, "Request",
+        {{"kind", kind}, {"name", Recorded("backupName")}, {"id", kube::Uid(backup_)}});
   }
 
   // An earlier Backup of this name may have left its data in the archive.
   Json ChooseName() const {
-    const Result<Json> archive = CallBackupPod(context_, kube::Namespace(backup_), cluster_, "Status");
+    const Result<Json> archive =
+        CallBackupPod(context_, kube::Namespace(backup_), cluster_, "Status");
     if (!archive.ok()) return Waiting(archive.status().message());
     if (!archive->contains("backups")) return Waiting(kube::TextAt(*archive, {"archiveError"}));
     std::string name = kube::Name(backup_);
@@ -63,7 +65,8 @@ class BackupStep {
     const Result<Json> job = Ask("backup");
     if (!job.ok()) return Waiting(job.status().message());
     const std::string phase = kube::TextAt(*job, {"phase"});
-    if (phase == "Failed") return {{"phase", "Failed"}, {"message", kube::TextAt(*job, {"message"})}};
+    if (phase == "Failed")
+      return {{"phase", "Failed"}, {"message", kube::TextAt(*job, {"message"})}};
     if (phase != "Completed") return InProgress(*job);
     Json status = kube::At(*job, {"result"});
     status.erase("name");
@@ -105,8 +108,10 @@ Next ReconcileBackup(const Context& context, const std::string& ns, const std::s
   const Status written = PatchStatusOf(context, Backups(), backup, status);
   if (written.ok() && BackupHasEnded({{"status", status}})) {
     const bool completed = status["phase"] == "Completed";
-    const std::string tested = kube::TextAt(ConditionOf({{"status", status}}, kRestoreTested), {"reason"});
-    const std::string reason = !tested.empty() ? tested : "Backup" + kube::TextAt(status, {"phase"});
+    const std::string tested =
+        kube::TextAt(ConditionOf({{"status", status}}, kRestoreTested), {"reason"});
+    const std::string reason =
+        !tested.empty() ? tested : "Backup" + kube::TextAt(status, {"phase"});
     const std::string message = kube::TextAt(status, {"message"});
     context.events.Record(backup, completed ? "Normal" : "Warning", reason.c_str(),
                           message.empty() ? "the backup is in the archive" : message);

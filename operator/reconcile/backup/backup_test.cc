@@ -67,13 +67,15 @@ TEST_F(BackupResources, VolumesThatHoldDataAreNotRestoredOver) {
 
 TEST_F(BackupResources, AScheduleRunsOnceForAllMissedTimesAndWaitsForItsLastRun) {
   const auto create = [&](const char* name, const char* schedule) {
-    const Json spec = {{"clusterRef", {{"name", "shop"}}}, {"schedule", schedule}, {"historyLimit", 1}};
+    const Json spec = {
+        {"clusterRef", {{"name", "shop"}}}, {"schedule", schedule}, {"historyLimit", 1}};
     ASSERT_TRUE(api_.Create(ScheduledBackups(),
                             {{"metadata", {{"name", name}, {"namespace", "ns"}}}, {"spec", spec}})
                     .ok());
   };
   const auto run_late = [&] {
-    SetStatus(ScheduledBackups(), "often", {{"lastScheduleTime", kube::FormatTime(context_.now())}});
+    SetStatus(ScheduledBackups(), "often",
+              {{"lastScheduleTime", kube::FormatTime(context_.now())}});
     world_.RunFor(std::chrono::minutes(10));
     for (int i = 0; i < 2; ++i) ScheduledBackupController(context_).reconcile("ns", "often");
     return api_.Names(Backups());

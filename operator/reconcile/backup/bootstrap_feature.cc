@@ -1,5 +1,6 @@
-// spec.bootstrap.restore and clone. The cluster is founded with one member, whose volume a pod fills
-// before that member first starts. It then grows like any cluster, and only then gets its writers.
+// spec.bootstrap.restore and clone. The cluster is founded with one member, whose volume a pod
+// fills before that member first starts. It then grows like any cluster, and only then gets its
+// writers.
 //
 // That the volume is filled is recorded on the volume, so it holds for as long as the data does,
 // whatever becomes of the resource's status or of the operator.
@@ -34,16 +35,18 @@ Json BootstrapState(const Run& run, const specs::Identity& identity) {
   const Json& recorded = kube::At(run.cluster.status, {"bootstrap"});
   const std::string phase = kube::TextAt(recorded, {"phase"});
   if (phase == "Completed" || phase == "Skipped") return recorded;
-  Json state = Json::parse(kube::Annotation(FirstVolume(run, identity), kRestoredAnnotation), nullptr,
-                           /*allow_exceptions=*/false);
+  Json state =
+      Json::parse(kube::Annotation(FirstVolume(run, identity), kRestoredAnnotation), nullptr,
+                  /*allow_exceptions=*/false);
   if (!state.is_object() && phase == "Growing") state = recorded;  // the first member was replaced
-  const bool untouched = identity.members.empty() ||
-                         (identity.members.size() == 1 && identity.last_id == 1 &&
-                          !run.pods.contains(identity.members.front().pod));
+  const bool untouched =
+      identity.members.empty() || (identity.members.size() == 1 && identity.last_id == 1 &&
+                                   !run.pods.contains(identity.members.front().pod));
   if (!state.is_object() && untouched) return {{"phase", "Restoring"}};
   // The volumes of an earlier cluster of this name were retained.
   if (!state.is_object() || state.contains("skipped")) return {{"phase", "Skipped"}};
-  const bool grown = std::ranges::count_if(identity.members, specs::HoldsPlace) >= run.cluster.members;
+  const bool grown =
+      std::ranges::count_if(identity.members, specs::HoldsPlace) >= run.cluster.members;
   state["phase"] = grown ? "Completed" : "Growing";
   return state;
 }
@@ -127,7 +130,8 @@ Outcome Bootstrap(Run& run) {
   const std::string phase = kube::TextAt(run.cluster.status, {"bootstrap", "phase"});
   if (phase == "Restoring") return RetryUnlessOk(FillFirstVolume(run));
   if (phase == "Skipped") {
-    run.WaitFor(kRestoreSkipped, "nothing: spec.bootstrap was not applied, as the volumes held data",
+    run.WaitFor(kRestoreSkipped,
+                "nothing: spec.bootstrap was not applied, as the volumes held data",
                 "to restore, create a cluster with another name");
   }
   const Json pod =
@@ -144,8 +148,10 @@ void ReportBootstrap(const Run& run, StatusReport& report) {
 }  // namespace
 
 Feature BootstrapFeature() {
-  return {
-      .name = "bootstrap", .adjust = AdjustForBootstrap, .act = Bootstrap, .report = ReportBootstrap};
+  return {.name = "bootstrap",
+          .adjust = AdjustForBootstrap,
+          .act = Bootstrap,
+          .report = ReportBootstrap};
 }
 
 }  // namespace borealis::reconcile

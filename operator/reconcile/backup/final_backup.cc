@@ -1,6 +1,7 @@
 // deletionPolicy Snapshot. A finalizer keeps the deleted resource, and so its pods, while a last
 // backup is taken. Until that has succeeded the volumes have no owner, as with Retain; so whatever
-// goes wrong, the data is in the archive or still on the volumes, and the finalizer can be released.
+// goes wrong, the data is in the archive or still on the volumes, and the finalizer can be
+// released.
 #include <algorithm>
 
 #include "operator/reconcile/backup/shared.h"
@@ -82,11 +83,12 @@ Result<bool> TakeFinalBackup(const Context& context, const Json& object) {
 Next ReconcileFinalBackup(const Context& context, const std::string& ns, const std::string& name) {
   const Json cluster = context.reader.Get(kube::MultiMasterClusters(), ns, name);
   const Json& finalizers = kube::At(cluster, {"metadata", "finalizers"});
-  const bool has = std::find(finalizers.begin(), finalizers.end(), kFinalBackupFinalizer) !=
-                   finalizers.end();
+  const bool has =
+      std::find(finalizers.begin(), finalizers.end(), kFinalBackupFinalizer) != finalizers.end();
   bool wanted = kube::TextAt(cluster, {"spec", "deletionPolicy"}) == "Snapshot";
   if (kube::BeingDeleted(cluster)) {
-    const Result<bool> done = has && wanted ? TakeFinalBackup(context, cluster) : Result<bool>(true);
+    const Result<bool> done =
+        has && wanted ? TakeFinalBackup(context, cluster) : Result<bool>(true);
     if (!done.ok() || !*done) return {done.status(), std::chrono::seconds(1)};
     wanted = false;
   }

@@ -26,14 +26,15 @@ Json ScheduledRun(const Json& schedule, const Json& spec, int64_t due) {
   std::string time = kube::FormatTime(due).substr(0, 16);
   std::erase_if(time, [](char c) { return c < '0' || c > '9'; });
   const std::string name = kube::Name(schedule);
-  return {{"apiVersion", api::kApiVersion},
-          {"kind", Backups().kind},
-          {"metadata",
-           {{"name", name + "-" + time},
-            {"namespace", kube::Namespace(schedule)},
-            {"labels", {{kScheduleLabel, name}}},
-            {"ownerReferences", specs::OwnerReferences("ScheduledBackup", name, kube::Uid(schedule))}}},
-          {"spec", {{"clusterRef", spec["clusterRef"]}, {"testRestore", spec["testRestore"]}}}};
+  return {
+      {"apiVersion", api::kApiVersion},
+      {"kind", Backups().kind},
+      {"metadata",
+       {{"name", name + "-" + time},
+        {"namespace", kube::Namespace(schedule)},
+        {"labels", {{kScheduleLabel, name}}},
+        {"ownerReferences", specs::OwnerReferences("ScheduledBackup", name, kube::Uid(schedule))}}},
+      {"spec", {{"clusterRef", spec["clusterRef"]}, {"testRestore", spec["testRestore"]}}}};
 }
 
 Status TrimHistory(const Context& context, std::vector<Json> backups, size_t limit) {
@@ -66,14 +67,15 @@ Next ReconcileSchedule(const Context& context, const std::string& ns, const std:
   const Json schedule = context.reader.Get(ScheduledBackups(), ns, name);
   if (schedule.is_null() || kube::BeingDeleted(schedule)) return {};
   const Result<Json> spec = api::ReadSpec("ScheduledBackup", schedule);
-  const Result<cron::Schedule> times = spec.ok()
-                                           ? cron::Schedule::Parse(kube::TextAt(*spec, {"schedule"}))
-                                           : Result<cron::Schedule>(spec.status());
+  const Result<cron::Schedule> times =
+      spec.ok() ? cron::Schedule::Parse(kube::TextAt(*spec, {"schedule"}))
+                : Result<cron::Schedule>(spec.status());
   const bool active = times.ok() && !kube::BoolAt(*spec, {"suspend"});
   Json ready = NewCondition(context, "Ready", times.ok(),
                             active ? "Scheduled" : (times.ok() ? "Suspended" : "Invalid"),
                             times.status().message());
-  if (const Json& old = ConditionOf(schedule, "Ready"); kube::At(old, {"status"}) == ready["status"]) {
+  if (const Json& old = ConditionOf(schedule, "Ready");
+      kube::At(old, {"status"}) == ready["status"]) {
     ready["lastTransitionTime"] = kube::At(old, {"lastTransitionTime"});
   }
   Json status = {{"conditions", Json::array({ready})}, {"nextScheduleTime", nullptr}};
@@ -89,7 +91,8 @@ Next ReconcileSchedule(const Context& context, const std::string& ns, const std:
     if (next.status.ok()) next.status = TrimHistory(context, backups, (*spec)["historyLimit"]);
     const int64_t following = times->NextAfter(context.now());
     status["nextScheduleTime"] = kube::FormatTime(following);
-    next.again = std::min<env::Duration>(next.again, std::chrono::seconds(following - context.now()));
+    next.again =
+        std::min<env::Duration>(next.again, std::chrono::seconds(following - context.now()));
   }
   const Status written = PatchStatusOf(context, ScheduledBackups(), schedule, status);
   if (next.status.ok()) next.status = written;

@@ -18,8 +18,9 @@ const kube::Resource& ScheduledBackups() {
   return resource;
 }
 
-Result<Json> CallBackupPod(const Context& context, const std::string& ns, const std::string& cluster,
-                           const std::string& method, const Json& request) {
+Result<Json> CallBackupPod(const Context& context, const std::string& ns,
+                           const std::string& cluster, const std::string& method,
+                           const Json& request) {
   const std::string name = specs::BackupPodName(cluster);
   const Json pod = context.reader.Get(kube::Pods(), ns, name);
   const PodView view(pod);
@@ -32,8 +33,8 @@ Result<Json> CallBackupPod(const Context& context, const std::string& ns, const 
     tls |= word.get<std::string>().starts_with("--tls-dir");
   }
   ASSIGN_OR_RETURN(const std::string text,
-                   context.nodes.CallBackup(tls ? ns + "/" + cluster : "", AdminAddress(pod), method,
-                                            request.dump()));
+                   context.nodes.CallBackup(tls ? ns + "/" + cluster : "", AdminAddress(pod),
+                                            method, request.dump()));
   Json reply = Json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (!reply.is_object()) return Unavailable("the pod " + name + " did not answer with JSON");
   return reply;
@@ -74,7 +75,8 @@ Json NewestRestoreTest(const std::vector<Json>& backups) {
   Json newest;
   for (const Json& backup : backups) {
     const Json& tested = ConditionOf(backup, kRestoreTested);
-    if (kube::TextAt(tested, {"lastTransitionTime"}) > kube::TextAt(newest, {"lastTransitionTime"})) {
+    if (kube::TextAt(tested, {"lastTransitionTime"}) >
+        kube::TextAt(newest, {"lastTransitionTime"})) {
       newest = tested;
     }
   }

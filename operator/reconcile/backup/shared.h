@@ -13,8 +13,9 @@ constexpr char kRestoreTested[] = "RestoreTested";
 
 // Calls a method of the service BackupAdmin at the cluster's backup pod. kUnavailable, with the
 // reason, while there is no such pod or it does not answer.
-Result<Json> CallBackupPod(const Context& context, const std::string& ns, const std::string& cluster,
-                           const std::string& method, const Json& request = Json::object());
+Result<Json> CallBackupPod(const Context& context, const std::string& ns,
+                           const std::string& cluster, const std::string& method,
+                           const Json& request = Json::object());
 
 // Keeps the pod as `wanted`, replacing one with another hash or one that has failed. Returns the
 // pod if it is the wanted one, else null.
