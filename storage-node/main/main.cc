@@ -242,6 +242,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   }
   replica::Scrubber scrubber(ScrubOptions(flags, environment, *replica));
   administration.scrubber = &scrubber;
+  administration.data_dir = flags.replica.data_dir;
   administration.describe_settings = [&flags](v1::NodeSettings* out) {
     flags.parameters->Describe(flags.tls.cluster.get(), out);
   };

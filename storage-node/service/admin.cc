@@ -1,6 +1,7 @@
 #include "storage-node/service/admin.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <future>
 
 #include "common/env/net.h"
@@ -80,6 +81,9 @@ v1::StorageStatusResponse Describe(const replica::Replica& replica, const AdminO
   out.set_term(status.raft.term.value());
   out.set_leader_id(status.raft.leader.value());
   out.set_durable_index(status.raft.durable.value());
+  if (const auto term = replica.log().TermOf(status.raft.durable); term.ok()) {
+    out.set_durable_term(term->value());
+  }
   out.set_commit_index(status.raft.commit.value());
   out.set_certified_version(status.certified.value());
   out.set_applied_version(status.applied.value());
@@ -115,6 +119,14 @@ void DescribeScrub(const replica::Scrubber& scrubber, v1::ScrubState* out) {
   out->set_log_damage(status.log_damage);
 }
 
+void DescribeDisk(const std::string& data_dir, v1::StorageStatusResponse* out) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(data_dir, error);
+  if (error) return;
+  out->set_disk_bytes(space.capacity);
+  out->set_disk_free_bytes(space.available);
+}
+
 Result<v1::RaiseLevelResponse> RaiseLevel(env::Loop& loop, replica::Replica& replica,
                                           const v1::RaiseLevelRequest& request) {
   const uint32_t level = request.level() == 0 ? apply::kLevelMax : request.level();
@@ -143,6 +155,7 @@ void RegisterAdmin(rpc::AdminServer& server, env::Loop& loop, replica::Replica& 
         v1::StorageStatusResponse response;
         env::RunOnLoop(loop, [&] { response = Describe(replica, options); });
         if (options.scrubber != nullptr) DescribeScrub(*options.scrubber, response.mutable_scrub());
+        DescribeDisk(options.data_dir, &response);
         if (options.describe_settings) options.describe_settings(response.mutable_settings());
         return Result<v1::StorageStatusResponse>(std::move(response));
       },

@@ -27,6 +27,7 @@ struct AdminOptions {
   replica::Scrubber* scrubber = nullptr;
   // Fills in that part of the status. May be null. Any thread.
   std::function<void(v1::NodeSettings*)> describe_settings = nullptr;
+  std::string data_dir = {};  // the status says how full its file system is
 };
 
 // Registers the handlers; before server.Start(). Loop and replica outlive the server. Pause blocks
