@@ -18,6 +18,7 @@ namespace borealis::rpc {
 namespace {
 
 constexpr env::Duration kUnusedConnectionFor = std::chrono::minutes(5);
+constexpr int kReadChunkBytes = 1024;
 constexpr int kReconnectMinMs = 100;
 constexpr int kReconnectMaxMs = 1000;
 // gRPC gives one attempt to connect, TLS handshake included, at least so long before it begins
@@ -103,6 +104,10 @@ std::shared_ptr<AdminClient::Impl::Connection> AdminClient::Impl::Connect(
     args.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kReconnectMaxMs);
     args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+    // The operator keeps a channel to every pod, and its messages are small.
+    args.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
+    args.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
+    args.SetInt(GRPC_ARG_TCP_READ_CHUNK_SIZE, kReadChunkBytes);
     args.SetMaxReceiveMessageSize(kAdminMessageMax);
     args.SetMaxSendMessageSize(kAdminMessageMax);
     connection = std::make_shared<Connection>();

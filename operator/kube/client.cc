@@ -54,7 +54,11 @@ bool UsePem(boost::asio::ssl::context& context, const Config& config) {
     const auto file = env::PosixFileSystem().ReadFile(config.ca_file, kCaBytesMax);
     if (file.ok() && !file->empty()) ca.assign(file->begin(), file->end());
   }
-  if (!ca.empty()) context.add_certificate_authority(boost::asio::buffer(ca.data(), ca.size()));
+  if (!ca.empty()) {
+    // The library has loaded the system's CAs, which must not count and take 1 MiB a connection.
+    SSL_CTX_set_cert_store(ssl, X509_STORE_new());
+    context.add_certificate_authority(boost::asio::buffer(ca.data(), ca.size()));
+  }
   if (config.client_cert_pem.empty()) return true;
   context.use_certificate_chain(
       boost::asio::buffer(config.client_cert_pem.data(), config.client_cert_pem.size()));

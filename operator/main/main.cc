@@ -245,8 +245,8 @@ int Run(const Setup& setup, obs::LogSink& sink) {
   op.Start(PlatformAssignsUids(*clients.quick, stop, logger));
   started = true;
   logger.Info("operator started", {{"server", setup.config.server}});
-  while (!stop.WaitFor(std::chrono::seconds(3600))) {
-  }
+  // Runs parse and drop many small objects; without this the heap stays at its peak.
+  while (!stop.WaitFor(std::chrono::seconds(20))) malloc_trim(0);
   logger.Info("stopping");
   op.Stop();
   loop.Stop();
