@@ -114,6 +114,15 @@ class GrpcNodes final : public Nodes {
         .status();
   }
 
+  Status RaiseLevel(const std::string& address, uint32_t level) override {
+    v1::RaiseLevelRequest request;
+    request.set_level(level);
+    return client_
+        ->Call<v1::RaiseLevelRequest, v1::RaiseLevelResponse>(
+            address, Method(Role::kStorage, "RaiseLevel"), request, kCallTimeout)
+        .status();
+  }
+
   Status ChangeMembers(const std::string& address, const MemberChange& change) override {
     v1::ChangeMembersRequest request;
     if (change.add != 0) {
@@ -198,6 +207,11 @@ class GrpcNodes final : public Nodes {
             beat.leader_id = answer->leader_id();
             beat.durable_index = answer->durable_index();
             beat.applied_version = answer->applied_version();
+            beat.durable_term = answer->durable_term();
+            beat.level = answer->level();
+            beat.level_max = answer->level_max();
+            beat.disk_bytes = answer->disk_bytes();
+            beat.disk_free_bytes = answer->disk_free_bytes();
             beat.room_wanted = answer->room_wanted_bytes();
             beat.backlog = BacklogOf(*answer);
             beat.group = GroupOf(*answer);

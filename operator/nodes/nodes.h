@@ -94,6 +94,8 @@ struct Beat {
   uint64_t backlog = 0;
   Group group;  // a member's
   ScrubState scrub;
+  uint64_t durable_term = 0;                     // of the entry at durable_index
+  uint32_t level = 0, level_max = 0;             // in force, and known to the member's program
   uint64_t disk_bytes = 0, disk_free_bytes = 0;  // a member's
   Settings settings;
   Load load;  // a writer's
@@ -127,6 +129,10 @@ class Nodes {
   virtual Result<uint64_t> Scrub(const std::string& address) = 0;
   // Ends the process as by SIGKILL. kOk: it had answered, and its connection has ended.
   virtual Status Crash(Role role, const std::string& address) = 0;
+  // Asks the leader at `address` to raise the level, for good. kUnavailable: not now.
+  virtual Status RaiseLevel(const std::string& /*address*/, uint32_t /*level*/) {
+    return Unsupported("these nodes have no levels");
+  }
   // Sets the certificate with which the group's targets are called, if they have `tls`.
   virtual void SetCredentials(const std::string& /*group*/,
                               std::shared_ptr<const tls::Credentials> /*credentials*/) {}

@@ -11,6 +11,7 @@
 #include "operator/reconcile/scaling/scaling.h"
 #include "operator/reconcile/secrets/secrets.h"
 #include "operator/reconcile/security/security.h"
+#include "operator/reconcile/upkeep/upkeep.h"
 
 namespace borealis::reconcile {
 namespace {
@@ -41,6 +42,7 @@ const std::vector<Feature>& Features() {
   static const std::vector<Feature> features = {
       ReadersFeature(),       TlsFeature(),         SecretsFeature(),   ParametersFeature(),
       NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(), ArchiveFeature(),
+      LevelFeature(), CapacityFeature(), ForceBootstrapFeature(),
   };
   return features;
 }

@@ -178,7 +178,7 @@ std::string InitialName(const api::Cluster& cluster, const char* field) {
 }
 
 std::vector<std::string> StorageFlags(const api::Cluster& cluster, const Identity& identity,
-                                      const Member& member, const Revision& revision) {
+                                      const Member& member) {
   std::vector<std::string> flags = {"--member-id=" + std::to_string(member.id),
                                     "--data-dir=/data/borealis"};
   const bool founder = std::any_of(identity.founders.begin(), identity.founders.end(),
@@ -190,7 +190,6 @@ std::vector<std::string> StorageFlags(const api::Cluster& cluster, const Identit
     leader_zones += (leader_zones.empty() ? "" : ",") + zone;
   }
   if (!leader_zones.empty()) flags.push_back("--leader-zones=" + leader_zones);
-  (void)revision;
   return flags;
 }
 
@@ -279,7 +278,7 @@ Json MemberPod(const api::Cluster& cluster, const Identity& identity, const Memb
   pod["metadata"]["labels"][kMemberLabel] = std::to_string(member.id);
   Json& spec = pod["spec"];
   Json& container = spec["containers"][0];
-  Append(container["command"], Json(StorageFlags(cluster, identity, member, inputs.revision)));
+  Append(container["command"], Json(StorageFlags(cluster, identity, member)));
   container["readinessProbe"] = HttpProbe("/readyz", 0, 2, 2);
   // It reads its log first, which takes minutes when that is large and the disk slow. To begin
   // again would never end.

@@ -44,6 +44,7 @@ spec:
             - {rule: self.type == 'TransferLeadership' || !has(self.transferLeadership), message: transferLeadership belongs to an operation of type TransferLeadership}
             - {rule: self.type == 'Scrub' || !has(self.scrub), message: scrub belongs to an operation of type Scrub}
             - {rule: (self.type == 'ReplaceMember') == has(self.replaceMember), message: 'replaceMember belongs to an operation of type ReplaceMember, and that needs it'}
+            - {rule: self.type == 'ForceBootstrap' || !has(self.forceBootstrap), message: forceBootstrap belongs to an operation of type ForceBootstrap}
             - {rule: self.type == 'Restart' || !has(self.restart), message: restart belongs to an operation of type Restart}
             - {rule: (self.type == 'DrainWriter') == has(self.drainWriter), message: 'drainWriter belongs to an operation of type DrainWriter, and that needs it'}
             properties:
@@ -55,7 +56,7 @@ spec:
               type:
                 type: string
                 maxLength: 40
-                enum: [TransferLeadership, ReplaceMember, Scrub, Restart, DrainWriter]
+                enum: [TransferLeadership, ReplaceMember, Scrub, ForceBootstrap, Restart, DrainWriter]
               transferLeadership:
                 type: object
                 properties:
@@ -69,7 +70,11 @@ spec:
                 type: object
                 properties:
                   member: {type: string, minLength: 1, maxLength: 63, description: 'The name of the member''s pod, as in the cluster''s status. Default, all members, one after the other.'}
-              timeoutSeconds: {type: integer, default: 60, minimum: 1, maximum: 3600, description: 'After which a TransferLeadership fails. A ReplaceMember takes as long as copying the data, a Scrub as long as reading it.'}
+              timeoutSeconds: {type: integer, default: 60, minimum: 1, maximum: 3600, description: 'After which a TransferLeadership fails, and a ForceBootstrap that has found no member. A ReplaceMember takes as long as copying the data, a Scrub as long as reading it.'}
+              forceBootstrap:
+                type: object
+                properties:
+                  member: {type: string, minLength: 1, maxLength: 63, description: 'The pod of the member whose data the cluster starts again from. Default, the one with the newest log.'}
               restart:
                 type: object
                 properties:
@@ -113,6 +118,8 @@ spec:
                     pass: {type: integer, format: int64}
                     startedAt: {type: string, format: date-time}
                     where: {type: string, description: File and offset of the damage.}
+              survivor: {type: string, description: The member that a ForceBootstrap starts from.}
+              mayBeLost: {type: string, description: The commits that a ForceBootstrap may lose.}
               pods:
                 type: array
                 description: The pods that a Restart or DrainWriter replaces.

@@ -39,6 +39,8 @@ class FakeNodes final : public nodes::Nodes {
     const auto found = beats.find(name);
     nodes::Beat beat = found == beats.end() ? nodes::Beat() : found->second;
     if (beat.group.members.empty()) beat.group = group;
+    beat.level = level;
+    beat.level_max = level_max;
     return beat;
   }
   // Plays the group: every change is through at once.
@@ -67,6 +69,10 @@ class FakeNodes final : public nodes::Nodes {
   }
   Status Pause(nodes::Role, const std::string&, uint32_t) override { return Status::Ok(); }
   Status TransferLeadership(const std::string&, uint64_t) override { return Status::Ok(); }
+  Status RaiseLevel(const std::string&, uint32_t to) override {
+    level = to;
+    return Status::Ok();
+  }
   Result<uint64_t> Scrub(const std::string&) override { return 1u; }
   Status Crash(nodes::Role, const std::string&) override { return Status::Ok(); }
   // Plays the programs: all names but "wrong" are parameters.
@@ -83,6 +89,7 @@ class FakeNodes final : public nodes::Nodes {
   std::map<std::string, nodes::Target> targets;
   std::map<std::string, nodes::Beat> beats;
   nodes::Group group;
+  uint32_t level = 2, level_max = 2;
   Status answer;  // of ChangeMembers
   std::string changes;
   std::vector<std::string> drained;

@@ -23,7 +23,8 @@ std::set<std::string> RequestedPods(const Run& run, api::OperationType type) {
 
 PodState::Change ChangeOf(const Run& run, const std::string& name, const Json& pod) {
   if (!run.prepared || !run.hold_rollout.empty()) return PodState::Change::kNone;
-  const specs::Revision& revision = RevisionFor(run, name);
+  // A pod that does not work is only replaced by a different one.
+  const specs::Revision& revision = PodReady(pod) ? run.revision : RevisionFor(run, name);
   if (HasRevision(run, pod, revision)) return PodState::Change::kNone;
   const bool urgent = InputsOf(run, name, revision).extras.urgent ||
                       !HasRevision(run, pod, revision, specs::kUrgentHashAnnotation);
@@ -61,14 +62,24 @@ PodState DescribePod(const Run& run, const std::string& name) {
   return state;
 }
 
+std::string DiskOfPod(const std::string& pod) {
+  specs::Member member;
+  member.pod = pod;
+  return specs::DiskName(member);
+}
+
+PodState DescribeMember(const Run& run, const std::string& name) {
+  PodState state = DescribePod(run, name);
+  const auto disk = run.disks.find(DiskOfPod(name));
+  state.volume_deleting =
+      state.exists && disk != run.disks.end() && kube::BeingDeleted(disk->second);
+  return state;
+}
+
 ClusterState DescribeCluster(const Run& run) {
   ClusterState cluster;
   for (const specs::Member& member : run.identity.members) {
-    if (member.retired) continue;
-    cluster.pods.push_back(DescribePod(run, member.pod));
-    const auto disk = run.disks.find(specs::DiskName(member));
-    cluster.pods.back().volume_deleting =
-        cluster.pods.back().exists && disk != run.disks.end() && kube::BeingDeleted(disk->second);
+    if (!member.retired) cluster.pods.push_back(DescribeMember(run, member.pod));
   }
   const std::vector<std::string> wanted = SqlPods(run.cluster);
   for (const std::string& name : wanted) cluster.pods.push_back(DescribePod(run, name));
@@ -80,6 +91,14 @@ ClusterState DescribeCluster(const Run& run) {
   for (const auto& [ordinal, name] : surplus) {
     cluster.pods.push_back(DescribePod(run, name));
     cluster.pods.back().surplus = true;
+  }
+  // Pods of members that the identity has dropped.
+  for (const auto& [name, why] : run.to_repair) {
+    const bool listed =
+        std::any_of(cluster.pods.begin(), cluster.pods.end(),
+                    [&name = name](const PodState& pod) { return pod.name == name; });
+    if (!listed && !kube::BeingDeleted(run.pods.at(name)))
+      cluster.pods.push_back(DescribeMember(run, name));
   }
   const auto restarts = RequestedPods(run, api::OperationType::kRestart);
   const auto drains = RequestedPods(run, api::OperationType::kDrainWriter);
@@ -145,14 +164,11 @@ Status Admits(Run& run, const std::string& name, const Json& old) {
 
 // The caches may not show yet that the member's volume is being deleted.
 Result<bool> VolumeIsSafe(Run& run, const std::string& pod) {
-  for (const specs::Member& member : run.identity.members) {
-    if (member.pod != pod) continue;
-    const auto disk = run.context.api.Get(kube::PersistentVolumeClaims(), run.cluster.ns,
-                                          specs::DiskName(member));
-    if (disk.ok()) return !kube::BeingDeleted(*disk);
-    if (disk.code() != Code::kNotFound) return disk.status();
-  }
-  return true;
+  if (specs::RoleOf(run.cluster, pod) != "storage") return true;
+  const auto disk =
+      run.context.api.Get(kube::PersistentVolumeClaims(), run.cluster.ns, DiskOfPod(pod));
+  if (!disk.ok() && disk.code() != Code::kNotFound) return disk.status();
+  return !disk.ok() || !kube::BeingDeleted(*disk);
 }
 
 Status CarryOut(Run& run, const Disruption& disruption) {

@@ -80,6 +80,7 @@ class LifecycleTest : public ClusterTest {
   }
   // Turns a healthy cluster into what the operator of release 0.1 leaves.
   void MakeOld() {
+    nodes_.level = 1;
     Edit(kube::ConfigMaps(), "shop-identity", R"({"data": {"revision": null, "lastGood": null,
       "minVersion": null, "goodSince": null, "appDatabase": null}})");
     Edit(kube::MultiMasterClusters(), "shop",
@@ -158,6 +159,22 @@ TEST_F(LifecycleTest, APodLostDuringABadRolloutComesBackAsItWas) {
   Converge();
 }
 
+TEST_F(LifecycleTest, TheOnlyWriterStaysWhileItsSuccessorCannotRun) {
+  Scale(1);
+  Healthy();
+  Change(R"({"writers": {"podTemplate": {"spec": {"containers":
+    [{"name": "writer", "image": "x:9.9"}]}}}})");
+  Ticks(2);
+  auto before = PodUids();
+  ASSERT_EQ(before.count("shop-w-1"), 1u);
+  Ticks(8);
+  EXPECT_EQ(PodUids(), before);
+  Change(R"({"writers": {"podTemplate": null}})");
+  Converge();
+  before.erase("shop-w-1");
+  EXPECT_EQ(PodUids(), before);
+}
+
 TEST_F(LifecycleTest, NoHealthyPodGoesForOneThatWouldBeRefused) {
   Healthy();
   const auto before = PodUids();
@@ -186,6 +203,86 @@ TEST_F(LifecycleTest, AClusterOfRelease01RunsOnAndUpgradesWithOneStop) {
   }
   EXPECT_EQ(Images(), R"(["s:2","w:2"])");
   EXPECT_EQ(Condition("Ready"), "True");
+  EXPECT_EQ(nodes_.level, 2u);
+  EXPECT_EQ(Status()["minVersion"], "0.2");
+}
+
+TEST_F(LifecycleTest, TheLevelRisesAfterTheSoakTimeAndThenThereIsNoWayBack) {
+  Healthy();
+  Change(R"({"version": "0.3", "upgrade": {"soakSeconds": 600}})");
+  Converge();
+  nodes_.level_max = 3;
+  world_.RunFor(std::chrono::seconds(580));
+  Tick();
+  EXPECT_EQ(nodes_.level, 2u);
+  EXPECT_EQ(Status()["waitingFor"][0]["reason"], "UpgradeSoaking");
+  world_.RunFor(std::chrono::seconds(20));
+  Tick();
+  EXPECT_EQ(nodes_.level, 3u);
+  Change(R"({"version": "0.2"})");
+  Ticks(3);
+  EXPECT_EQ(Images(), R"(["s:0.3","w:0.3"])");
+  EXPECT_EQ(Status()["waitingFor"][0]["reason"], "VersionTooOld");
+}
+
+TEST_F(LifecycleTest, FillingVolumesGrowStepByStepUpToTheMaximum) {
+  Healthy();
+  Change(R"({"storage": {"autoGrow": {"maxSize": "4Gi"}}})");
+  // Plays the storage driver, and a member that fills its volume.
+  const auto fill = [this](uint64_t gibibytes, uint64_t percent) {
+    const std::string capacity =
+        R"({"status": {"capacity": {"storage": ")" + std::to_string(gibibytes) + R"(Gi"}}})";
+    for (const std::string& name : api_.Names(kube::PersistentVolumeClaims())) {
+      Edit(kube::PersistentVolumeClaims(), name, capacity.c_str());
+    }
+    nodes::Beat& beat = nodes_.beats["shop-storage-zone-b-0"];
+    beat.disk_bytes = gibibytes << 30;
+    beat.disk_free_bytes = beat.disk_bytes / 100 * (100 - percent);
+    Ticks(3);
+    return kube::TextAt(Status(), {"storage", "size"});
+  };
+  EXPECT_EQ(fill(1, 69), "1Gi");
+  EXPECT_EQ(fill(1, 71), "2Gi");
+  EXPECT_EQ(fill(2, 71), "3Gi");
+  EXPECT_EQ(Condition("VolumesFilling"), "");
+  EXPECT_EQ(fill(3, 71), "4Gi");
+  EXPECT_EQ(fill(4, 85), "4Gi");
+  EXPECT_EQ(Condition("VolumesFilling") + Condition("Ready"), "TrueTrue");
+}
+
+TEST_F(LifecycleTest, ForceBootstrapIsRefusedWhileThereIsAQuorum) {
+  Healthy();
+  const auto before = PodUids();
+  Operate(R"({"type": "ForceBootstrap"})");
+  EXPECT_EQ(OperationStatus("phase"), "Failed");
+  EXPECT_EQ(PodUids(), before);
+}
+
+TEST_F(LifecycleTest, ForceBootstrapTakesTheNewestLogAndKeepsTheOtherVolumes) {
+  Change(R"({"storage": {"members": 6}})");
+  Healthy();
+  const std::string former = Status()["clusterId"];
+  for (auto& [name, beat] : nodes_.beats) {
+    beat.ready = false;
+    beat.member_role = "follower";
+    beat.silence = std::chrono::seconds(name.starts_with("shop-storage-zone-a") ? 0 : 20);
+  }
+  // The longer log ends in an older term: its tail was never committed.
+  nodes_.beats["shop-storage-zone-a-0"].durable_term = 5;
+  nodes_.beats["shop-storage-zone-a-0"].durable_index = 90;
+  nodes_.beats["shop-storage-zone-a-1"].durable_term = 4;
+  nodes_.beats["shop-storage-zone-a-1"].durable_index = 99;
+  Operate(R"({"type": "ForceBootstrap"})");
+  EXPECT_EQ(OperationStatus("phase"), "Succeeded") << OperationStatus("message");
+  EXPECT_EQ(OperationStatus("survivor"), "shop-storage-zone-a-0");
+  EXPECT_TRUE(OperationStatus("mayBeLost").starts_with("commits after log index 90: 2 of 6"));
+  EXPECT_NE(Status()["clusterId"], former);
+  EXPECT_EQ(PodUids().size(), 4u);
+  EXPECT_NE(
+      Get(kube::Pods(), "shop-storage-zone-a-0").dump().find("--force-bootstrap-from=" + former),
+      std::string::npos);
+  EXPECT_EQ(api_.Names(kube::PersistentVolumeClaims()).size(), 6u);
+  EXPECT_EQ(Condition("VolumesLeft"), "True");
 }
 
 TEST_F(LifecycleTest, AChangeWaitsForTheMaintenanceWindow) {
@@ -242,7 +339,7 @@ TEST_F(LifecycleTest, InheritedMetadataComesAndGoesWithoutARestart) {
   };
   Change(R"({"inheritedMetadata": {"labels": {"team": "a"}}})");
   Converge();
-  EXPECT_EQ(labelled(), 6 + 3 + 5);
+  EXPECT_EQ(labelled(), 6 + 3 + 6);
   Change(R"({"inheritedMetadata": null})");
   Converge();
   EXPECT_EQ(labelled(), 0);

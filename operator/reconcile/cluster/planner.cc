@@ -128,12 +128,17 @@ class Planner {
     return nullptr;
   }
 
+  bool HasIdleSurplus() const {
+    return Find([](const PodState& p) { return p.surplus && p.cannot_run; }) != nullptr;
+  }
+
   bool MayLoseOne(const PodState& next) const {
     if (next.change == Change::kRequested && AnotherServes(next)) return true;
-    return !cluster_.members_changing &&
-           Find([](const PodState& p) {
-             return p.surplus ? p.deleting : !p.healthy || !p.kubelet_ready || p.settling;
-           }) == nullptr;
+    return !cluster_.members_changing && Find([](const PodState& p) {
+                                           return p.surplus ? p.deleting || p.cannot_run
+                                                            : !p.healthy || !p.kubelet_ready ||
+                                                                  p.settling;
+                                         }) == nullptr;
   }
 
   // Returns whether scaling down has to wait. It does not for a rollout that is stuck.
@@ -151,18 +156,19 @@ class Planner {
                              Find([&](const PodState& p) {
                                return &p != &next && p.role == Role::kWriter && !p.surplus;
                              }) == nullptr;
+    const bool needs_spare = only_writer && !AnotherServes(next);
+    const PodState* spare =
+        Find([](const PodState& p) { return p.role == Role::kWriter && p.surplus; });
+    if (needs_spare && spare != nullptr) {
+      Wait(Hold::kSurge, *spare);
+      return true;
+    }
     if (broken == nullptr && !MayLoseOne(next)) {
       Wait(Hold::kHealth, next);
-      return only_writer;
+      return only_writer && !HasIdleSurplus();
     }
-    if (only_writer && !AnotherServes(next)) {
-      const PodState* spare =
-          Find([](const PodState& p) { return p.role == Role::kWriter && p.surplus; });
-      if (spare != nullptr) {
-        Wait(Hold::kSurge, *spare);
-      } else {
-        Add(Action::kSurge, next, true);
-      }
+    if (needs_spare) {
+      Add(Action::kSurge, next, true);
       return true;
     }
     const bool drain = next.role != Role::kMember && (Works(next) || !next.cannot_run);

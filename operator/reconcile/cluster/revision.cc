@@ -138,6 +138,17 @@ Result<bool> MaySwitch(Run& run, const specs::Revision& wanted) {
                 "to do it now, remove spec.maintenanceWindows");
     return false;
   }
+  // The level rises only once every member runs the new release, and no writer starts before.
+  const auto& members = run.identity.members;
+  if (run.identity.revision.legacy() && !wanted.legacy() &&
+      !std::all_of(members.begin(), members.end(), [&run](const specs::Member& member) {
+        return specs::HoldsPlace(member) && MemberIsReady(run, member.pod);
+      })) {
+    run.WaitFor({"UpgradeHeld", Severity::kProgress},
+                "all members to be ready, before the upgrade stops them",
+                "bring back or replace those that are not");
+    return false;
+  }
   return PassesPreflight(run, wanted);
 }
 

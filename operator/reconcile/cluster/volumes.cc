@@ -58,7 +58,10 @@ void ExpandDisk(Run& run, const Json& disk) {
   const auto grown = run.context.api.Patch(
       kube::PersistentVolumeClaims(), run.cluster.ns, kube::Name(disk),
       {{"spec", {{"resources", {{"requests", {{"storage", run.cluster.size}}}}}}}}, {});
-  if (grown.ok()) return;
+  if (grown.ok()) {
+    return run.Event("Normal", "VolumeExpanding",
+                     kube::Name(disk) + " grows to " + run.cluster.size);
+  }
   run.WaitFor({"VolumeNotExpanded", Severity::kNotice},
               "the volume " + kube::Name(disk) + " to grow: " + grown.status().message(),
               "let its storage class expand volumes (allowVolumeExpansion), set spec.storage.size "

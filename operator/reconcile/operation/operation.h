@@ -34,6 +34,8 @@ std::map<std::string, Seen> Members(const Operation& o);
 
 // scrub.cc
 Next Scrub(Operation& o, const api::Cluster& cluster);
+// force_bootstrap.cc
+Next ForceBootstrap(Operation& o, const api::Cluster& cluster, const Json& cluster_json);
 // restart.cc
 Next RestartPods(Operation& o, const Json& cluster);
 

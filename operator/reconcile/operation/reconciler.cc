@@ -193,7 +193,7 @@ Next OperationReconciler::Reconcile(const std::string& ns, const std::string& na
     case api::OperationType::kDrainWriter:
       return RestartPods(o, cluster_json);
     case api::OperationType::kForceBootstrap:
-      break;
+      return ForceBootstrap(o, *cluster, cluster_json);
   }
   return {};
 }

@@ -86,7 +86,7 @@ spec:
                   default: 60
                   minimum: 1
                   maximum: 3600
-                  description: After which a TransferLeadership fails. A ReplaceMember takes as long as copying the data, a Scrub as long as reading it.
+                  description: After which a TransferLeadership fails, and a ForceBootstrap that has found no member. A ReplaceMember takes as long as copying the data, a Scrub as long as reading it.
             status:
               type: object
               properties:
