@@ -40,9 +40,9 @@ std::vector<Controller> Controllers(const Context& context) {
 
 const std::vector<Feature>& Features() {
   static const std::vector<Feature> features = {
-      ReadersFeature(),       TlsFeature(),         SecretsFeature(),   ParametersFeature(),
-      NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(), ArchiveFeature(),
-      LevelFeature(), CapacityFeature(), ForceBootstrapFeature(),
+      ReadersFeature(),       TlsFeature(),         SecretsFeature(),        ParametersFeature(),
+      NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(),      ArchiveFeature(),
+      LevelFeature(),         CapacityFeature(),    ForceBootstrapFeature(),
   };
   return features;
 }
