@@ -143,8 +143,8 @@ ExprPtr Binder::BindOperatorExpr(const parser::OperatorExpr& op, Scope* scope, C
       Fail("3F000", "schema \"" + schema + "\" does not exist", op.location);
     // Only extensions bring operators into other schemas.
     bool has_extension = false;
-    for (const auto& [oid, extension] : binder.catalog_.extensions()) {
-      has_extension |= binder.catalog_.FindSchemaByOid(extension->schema_oid)->name == schema;
+    for (const auto& [oid, extension] : catalog_.extensions()) {
+      has_extension |= catalog_.FindSchemaByOid(extension->schema_oid)->name == schema;
     }
     if (!has_extension)
       Fail("42883", "operator does not exist: " + parser::NameText(op.name), op.location);
