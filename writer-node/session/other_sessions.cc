@@ -111,6 +111,8 @@ catalog::ActivityRow Session::Activity() {
   if (waiting_) {
     row.wait_event_type = "Client";
     row.wait_event = "ClientRead";
+  } else if (block_.txn() != nullptr && block_.txn()->waits_for_lock()) {
+    row.wait_event_type = "Lock";
   }
   row.application = settings_.Text(SettingId::kApplicationName);
   const std::string& peer = connection_.peer_address();
