@@ -63,7 +63,14 @@ SqlStatus ValidateTableConstraint(Context& c, TableDescriptor* table, const Alte
                          " is not a foreign key or check constraint"};
   }
   if (std::exchange(constraint->validated, true)) return {};
-  return ValidateConstraint(c, *table, *constraint);
+  // A constraint that was committed before binds the writers that go on beside the scan.
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr committed,
+                       c.Translate(c.host().catalog()->At(c.txn()->snapshot())));
+  const TablePtr before = committed->ForDatabase(c.database())->FindTable(table->id);
+  c.set_certifies_scans(before == nullptr || ConstraintByOid(*before, constraint->oid) == nullptr);
+  SqlStatus status = ValidateConstraint(c, *table, *constraint);
+  c.set_certifies_scans(true);
+  return status;
 }
 
 SqlStatus AlterConstraint(Context& c, TableDescriptor* table, const AlterCommand& command) {

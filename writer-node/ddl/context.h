@@ -124,6 +124,9 @@ class Context {
   // kStaleStatement if the catalog changed meanwhile: the statement must then run again.
   SqlStatus Lock(const TableDescriptor& table);
   SqlStatus Lock(const SequenceDescriptor& sequence);
+  // Says whether the commit fails if rows that the statement scans change. At first it does.
+  bool certifies_scans() const { return certifies_scans_; }
+  void set_certifies_scans(bool certifies) { certifies_scans_ = certifies; }
   // Locks the table, and returns a copy to change.
   SqlResult<TableDescriptor> Edit(TableId table);
 
@@ -157,6 +160,7 @@ class Context {
   sql::EvalContext eval_;
   std::vector<catalog::SnapshotPtr> seen_;  // keeps descriptors valid
   std::optional<SchemaDescriptor> entered_;
+  bool certifies_scans_ = true;
   std::optional<wire::LockKind> lock_mode_ = wire::LockKind::kAccessExclusive;
 };
 

@@ -46,6 +46,7 @@ SqlResult<txn::ScanSpec> ReadAllRows(Context& c, const TableDescriptor& table) {
   txn::ScanSpec spec;
   spec.start = wire::MakeKeyPrefix(wire::Keyspace::kUser, table.id, table.primary.id);
   spec.end = wire::PrefixEnd(spec.start);
+  if (!c.certifies_scans()) return spec;
   SQL_RETURN_IF_ERROR(c.Translate(c.txn()->AddReadRange(spec.start, spec.end)));
   return spec;
 }
@@ -64,8 +65,10 @@ class ForeignKeyValidator {
 
   SqlStatus Run() {
     // A parent row that goes away before this transaction commits shows in this range.
-    SQL_RETURN_IF_ERROR(
+    if (c_.certifies_scans()) {
+      SQL_RETURN_IF_ERROR(
         c_.Translate(c_.txn()->AddReadRange(codec_.prefix(), wire::PrefixEnd(codec_.prefix()))));
+    }
     SQL_RETURN_IF_ERROR(ForEachRow(c_, table_, [this](const sql::Row& row) { return Add(row); }));
     return Flush();
   }

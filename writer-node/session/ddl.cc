@@ -25,6 +25,7 @@ sql::SqlStatus ExecuteDdl(StatementContext& context, const parser::Statement& st
     txn->RestartStatementAt(savepoint);
   }
   host.BeginTurn(false);
+  if (status.ok()) host.TakeFailedInSteps();
   if (!status.ok() && txn->active()) txn->RollbackTo(savepoint);
   return status;
 }

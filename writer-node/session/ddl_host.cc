@@ -66,6 +66,7 @@ sql::SqlResult<std::string> DdlHost::ClaimTemporarySchema() {
 }
 
 std::shared_ptr<catalog::IndexBuildRow> DdlHost::ShowIndexBuild() {
+  in_steps_ = true;
   return context_.manager().cluster().ShowIndexBuild(functions()->BackendPid(),
                                                      context_.session_role());
 }

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "writer-node/ddl/ddl.h"
@@ -17,6 +18,8 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
   explicit DdlHost(StatementContext& context) : context_(context) {}
 
   const std::string& temporary_schema() const { return temporary_schema_; }
+  // Returns whether the failed statement has committed steps, so that it must not run again.
+  bool TakeFailedInSteps() { return std::exchange(in_steps_, false); }
   // A statement that runs again after a wait for a lock does not repeat its notices.
   void BeginTurn(bool again);
 
@@ -48,6 +51,7 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
   std::string temporary_schema_;  // empty until it is claimed
   catalog::Oid database_ = 0;     // of the temporary schema
   bool has_on_commit_actions_ = false;
+  bool in_steps_ = false;
   std::set<std::string> notices_;  // of the running statement
   bool again_ = false;
 };

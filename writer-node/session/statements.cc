@@ -1,6 +1,7 @@
 // Running one statement in its transaction; running it again when it lost.
 #include "writer-node/executor/give_way.h"
 #include "writer-node/session/code/code_session.h"
+#include "writer-node/session/ddl_host.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
 
@@ -115,6 +116,7 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
     // Rows, notices and COPY's invitation that went out cannot be taken back, nor advisory locks.
     const bool unseen = connection_.bytes_sent() == sent && out.size() >= mark &&
                         !locks_.used_by_statement() && !code_->has_committed();
+    if (Hooks<DdlHost>().TakeFailedInSteps()) return status;
     if (!unseen || !IsRetryable(status) || !BackOff(attempt, began)) return status;
     out.TruncateTo(mark);
     code_->BeginClientStatement();
