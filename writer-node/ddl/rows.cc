@@ -67,7 +67,7 @@ class ForeignKeyValidator {
     // A parent row that goes away before this transaction commits shows in this range.
     if (c_.certifies_scans()) {
       SQL_RETURN_IF_ERROR(
-        c_.Translate(c_.txn()->AddReadRange(codec_.prefix(), wire::PrefixEnd(codec_.prefix()))));
+          c_.Translate(c_.txn()->AddReadRange(codec_.prefix(), wire::PrefixEnd(codec_.prefix()))));
     }
     SQL_RETURN_IF_ERROR(ForEachRow(c_, table_, [this](const sql::Row& row) { return Add(row); }));
     return Flush();

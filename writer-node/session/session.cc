@@ -44,6 +44,7 @@ class Session::CommitHooks final : public TransactionHooks {
 Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, int32_t pid,
                  int32_t secret)
     : LockViews(this),
+      MeasuredSizes(this),
       manager_(manager),
       services_(manager->services()),
       connection_(std::move(stream)),

@@ -20,6 +20,7 @@
 #include "writer-node/session/advisory_locks.h"
 #include "writer-node/session/cursor_position.h"
 #include "writer-node/session/lock_views.h"
+#include "writer-node/session/measured_sizes.h"
 #include "writer-node/session/plan_cache.h"
 #include "writer-node/session/sequence_cache.h"
 #include "writer-node/session/session_manager.h"
@@ -79,7 +80,10 @@ struct Portal {
 
 class CodeSession;
 
-class Session final : public sql::SessionContext, private StatementContext, public LockViews {
+class Session final : public sql::SessionContext,
+                      private StatementContext,
+                      public LockViews,
+                      public MeasuredSizes {
  public:
   Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, int32_t pid,
           int32_t secret);

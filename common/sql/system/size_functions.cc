@@ -1,31 +1,26 @@
-// The sizes of relations, and the spelling of sizes. A relation's size is an estimate: the pages
-// that pg_class reports from its last statistics.
+// The sizes of relations, and the spelling of sizes.
 #include <algorithm>
 #include <cstdlib>
 
+#include "common/sql/relation_sizes.h"
 #include "common/sql/system/function_support.h"
 
 namespace borealis::sql::sysinfo {
 namespace {
 
-constexpr int64_t kPageBytes = 8192;
 constexpr std::string_view kSizeUnits[] = {"bytes", "kB", "MB", "GB", "TB", "PB"};
 
-// Sums the sizes of the relations whose `column` of pg_class is `key`; empty if there are none.
-SqlResult<std::optional<int64_t>> ClassBytes(CatalogLookup& catalog, std::string_view column,
-                                             uint32_t key) {
-  SQL_ASSIGN_OR_RETURN(const auto rows, catalog.Select("pg_class", column, key, {"relpages"}));
-  std::optional<int64_t> bytes;
-  for (const CatalogLookup::TextRow& row : rows) {
-    bytes = bytes.value_or(0) + std::stoll(row[0].value_or("0")) * kPageBytes;
-  }
-  return bytes;
+SqlResult<RelationSizes*> SizesOf(const CallInfo& call) {
+  auto* sizes = dynamic_cast<RelationSizes*>(call.context.session);
+  if (sizes == nullptr) return FeatureNotSupported("measuring relations here");
+  return sizes;
 }
 
 template <bool kOwn, bool kIndexes>
 SqlStatus RelationSize(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   SQL_CATALOG_OR_RETURN(catalog);
-  SQL_ASSIGN_OR_RETURN(const auto own, ClassBytes(*catalog, "oid", OidOf(a[0])));
+  SQL_ASSIGN_OR_RETURN(RelationSizes* const sizes, SizesOf(call));
+  SQL_ASSIGN_OR_RETURN(const auto own, sizes->RelationBytes(OidOf(a[0])));
   if (!own) return {};
   const std::string_view fork = n > 1 ? a[1].string_value() : "main";
   if (fork == "fsm" || fork == "vm" || fork == "init") return ReturnInt(0, out);
@@ -39,7 +34,7 @@ SqlStatus RelationSize(CallInfo& call, const Datum* a, size_t n, Datum* out) {
                        catalog->Select("pg_index", "indrelid", OidOf(a[0]), {"indexrelid"}));
   for (const CatalogLookup::TextRow& row : indexes) {
     const auto index = static_cast<uint32_t>(std::stoul(row[0].value_or("0")));
-    SQL_ASSIGN_OR_RETURN(const auto more, ClassBytes(*catalog, "oid", index));
+    SQL_ASSIGN_OR_RETURN(const auto more, sizes->RelationBytes(index));
     bytes += more.value_or(0);
   }
   return ReturnInt(bytes, out);
@@ -47,11 +42,22 @@ SqlStatus RelationSize(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 
 SqlStatus DatabaseSize(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   SQL_CATALOG_OR_RETURN(catalog);
-  if (a[0].kind() == DatumKind::kInt) return ReturnInt(catalog->DatabaseBytes(OidOf(a[0])), out);
-  const std::string name(a[0].string_value());
-  const auto database = catalog->Find(ObjectClass::kDatabase, {name});
-  if (!database) return {"3D000", "database \"" + name + "\" does not exist"};
-  return ReturnInt(catalog->DatabaseBytes(*database), out);
+  std::optional<uint32_t> database;
+  if (a[0].kind() == DatumKind::kInt) {
+    database = OidOf(a[0]);
+  } else {
+    const std::string name(a[0].string_value());
+    database = catalog->Find(ObjectClass::kDatabase, {name});
+    if (!database) return {"3D000", "database \"" + name + "\" does not exist"};
+  }
+  // Of other databases, the statistics have to do: listing all must not read them all.
+  if (database !=
+      catalog->Find(ObjectClass::kDatabase, {call.context.session->CurrentDatabase()})) {
+    return ReturnInt(catalog->DatabaseBytes(*database), out);
+  }
+  SQL_ASSIGN_OR_RETURN(RelationSizes* const sizes, SizesOf(call));
+  SQL_ASSIGN_OR_RETURN(const int64_t bytes, sizes->OwnDatabaseBytes());
+  return ReturnInt(bytes, out);
 }
 
 // Moves to the next unit from 10240 on, and rounds halves away from zero.
