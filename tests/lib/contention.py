@@ -1,9 +1,13 @@
 """Workloads without retry loops that compete for rows from all writers of a cluster."""
 
+import contextlib
+import functools
+import itertools
 import re
 import subprocess
 import urllib.request
 
+import one_server
 import postgres
 from processes import Background, ProcessCluster
 
@@ -38,7 +42,7 @@ def tpcb(servers: list[postgres.Server], scale: int, seconds: int) -> None:
     with servers[0].database("tpcb") as database:
         pgbench(servers[0], database, "-i", "-I", "dtpG", "-s", str(scale))
         arguments = ("-n", "-c", "4", "-T", str(seconds), "-M", "prepared")
-        runs = [Background(lambda s=s: pgbench(s, database, *arguments)) for s in servers]
+        runs = [Background(functools.partial(pgbench, s, database, *arguments)) for s in servers]
         done = 0
         for output in (run.finish(seconds + 120) for run in runs):
             assert "number of failed transactions: 0 (0.000%)" in output, output
@@ -53,3 +57,37 @@ def tpcb(servers: list[postgres.Server], scale: int, seconds: int) -> None:
         print(f"TPC-B at scale {scale}: {done} transactions in {seconds} s, none failed")
 
 
+
+
+def work(db: one_server.Client) -> list[int]:
+    """Looks for jobs whenever it is notified, until the payload is 'stop'. Returns those that it took."""
+    taken = []
+    while True:
+        last = "stop" in db.payloads(at_least=1)
+        while jobs := db.column("BEGIN; SELECT id FROM job ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"):
+            taken.append(int(jobs[0]))
+            db.query(f"DELETE FROM job WHERE id = {jobs[0]}; COMMIT")
+        db.query("COMMIT")
+        if last:
+            return taken
+
+
+def queue(servers: list[postgres.Server], jobs: int) -> None:
+    """Has twelve workers do each job once. The jobs come from all writers in turn, with a NOTIFY."""
+    with servers[0].database("queue") as database, contextlib.ExitStack() as stack:
+        clients = [
+            stack.enter_context(one_server.Client(server.port, "postgres", server.password, database))
+            for server in itertools.islice(itertools.cycle(servers), 12 + len(servers))
+        ]
+        listeners, producers = clients[:12], clients[12:]
+        producers[0].query("CREATE TABLE job (id int PRIMARY KEY)")
+        for db in listeners:
+            db.query("LISTEN jobs")
+        workers = [Background(functools.partial(work, db)) for db in listeners]
+        for first, db in zip(range(1, jobs + 1, 50), itertools.cycle(producers), strict=False):
+            db.query(f"INSERT INTO job SELECT generate_series({first}, {min(first + 49, jobs)}); NOTIFY jobs")
+        producers[0].query("NOTIFY jobs, 'stop'")
+        taken = [worker.finish(600) for worker in workers]
+        assert sorted(itertools.chain(*taken)) == list(range(1, jobs + 1)), "a job was taken twice or never"
+        assert all(any(taken[i :: len(servers)]) for i in range(len(servers))), "a writer did no job"
+        print(f"queue: each of {jobs} jobs was taken once; by worker: {[len(t) for t in taken]}")
