@@ -84,6 +84,8 @@ class Client {
   bool OnFrame(const wire::LockFrame& frame);
   void Tick(Milliseconds elapsed);
   std::optional<wire::LockFrame> TakeFrame();
+  // Returns whether the next frame releases a lock.
+  bool has_unsent_release() const;
   bool connected() const { return state_ != State::kOffline; }
   // Returns for how long the leader has not been heard, and has not been granting.
   Milliseconds silence() const { return now_ - heard_; }

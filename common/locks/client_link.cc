@@ -13,6 +13,12 @@ std::optional<wire::LockFrame> Client::TakeFrame() {
   return wire::LockFrame{incarnation_, epoch_, {}, {}, std::exchange(outbox_, {})};
 }
 
+bool Client::has_unsent_release() const {
+  return std::ranges::any_of(outbox_, [](const wire::LockMessage& message) {
+    return message.type == Type::kRelease || message.type == Type::kReleaseAll;
+  });
+}
+
 void Client::Declare(const std::function<void(const Queues::Visitor&)>& visit, TableId returned) {
   std::map<Owner, std::vector<LockItem>> held;
   visit([&](const Owner& owner, ByteView key, LockKind kind) {

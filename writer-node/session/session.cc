@@ -4,6 +4,7 @@
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
+#include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
 namespace {
@@ -203,6 +204,7 @@ void Session::ReportSettings() {
 }
 
 void Session::ReadyForQuery() {
+  SendLockReleases(services_);
   DeliverNotifications(/*catch_up=*/true);
   ReportSettings();
   connection_.out().ReadyForQuery(block_.status());

@@ -1,5 +1,7 @@
 #include "writer-node/session/table_locks.h"
 
+#include "common/env/fiber.h"
+#include "common/locks/client.h"
 #include "writer-node/binder/privileges.h"
 #include "writer-node/executor/executor.h"
 
@@ -27,6 +29,14 @@ sql::SqlResult<bool> LockPlanTables(txn::Txn* txn, const planner::Plan& plan,
   if (waited == txn->lock_wait()) return false;
   txn->AdvanceSnapshot();
   return true;
+}
+
+void SendLockReleases(const Services& services) {
+  const locks::Client* const client = services.txns->storage()->lock_client();
+  if (client == nullptr || !client->has_unsent_release()) return;
+  env::FiberEvent turn_ended(*services.loop);
+  services.loop->PostAtTurnEnd([&turn_ended] { turn_ended.Notify(); });
+  turn_ended.WaitUncancellable();
 }
 
 void SetLockTimeouts(const Settings& settings, txn::Txn* txn) {
