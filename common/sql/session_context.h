@@ -16,6 +16,7 @@
 namespace borealis::sql {
 
 class CatalogLookup;
+class HistoryAccess;
 class RoutineRunner;
 struct DateTimeSettings;
 
@@ -152,6 +153,8 @@ class SessionContext {
   virtual CatalogLookup* Catalog() { return nullptr; }
   // Returns what runs user-defined functions; null where they cannot run.
   virtual RoutineRunner* Routines() { return nullptr; }
+  // Returns what reads the past; null where that is not possible.
+  virtual HistoryAccess* History() { return nullptr; }
   // Makes pg_dump include the rows of a table of the extension whose script is running.
   virtual SqlStatus DumpExtensionTable(uint32_t table, std::string_view condition) {
     return FeatureNotSupported("an extension here");

@@ -2,6 +2,7 @@
 
 #include "operator/specs/internal.h"
 #include "operator/specs/overlay.h"
+#include "operator/specs/tls.h"
 
 namespace borealis::specs {
 namespace {
@@ -52,6 +53,7 @@ class BackupPodSpec {
     Flag("cluster-id", cluster_id);
     // Whichever member answers names the others, so the pod does not change when they do.
     Flag("members", HeadlessName(source) + ":" + std::to_string(kFramesPort));
+    UseClusterTls(source, kBackupCertificate, &spec_);
   }
 
   // `place` is spec.backup or spec.bootstrap.restore.

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/catalog/past.h"
 
 namespace borealis::catalog {
 namespace {
@@ -194,6 +195,17 @@ Result<SnapshotPtr> Catalog::At(Version version) {
 
 Result<SnapshotPtr> Catalog::ForTxn(txn::Txn* txn) {
   ASSIGN_OR_RETURN(const Version version, txn->EnsureSnapshot());
+  if (txn->reads_past()) {
+    // It has no DDL of its own, so its overlay is free to keep this.
+    if (txn->overlay() == nullptr) {
+      ASSIGN_OR_RETURN(const Version now, manager_->storage()->ReadIndex(txn->options().quorum_wait));
+      ASSIGN_OR_RETURN(const SnapshotPtr today, At(now));
+      ASSIGN_OR_RETURN(const SnapshotPtr then, At(version));
+      ASSIGN_OR_RETURN(SnapshotPtr past, WithRulesOfToday(then, today));
+      txn->overlay() = std::make_shared<Overlay>(Overlay{0, nullptr, {}, std::move(past)});
+    }
+    return static_cast<Overlay*>(txn->overlay().get())->result;
+  }
   ASSIGN_OR_RETURN(SnapshotPtr base, At(version));
   if (txn->system_writes() == 0) return base;
   if (txn->overlay() == nullptr) txn->overlay() = std::make_shared<Overlay>();

@@ -411,6 +411,7 @@ class Session final : public sql::SessionContext,
   // Runs a call that waits in a fiber of its own, until it returns or the statement is cancelled or
   // waits longer than lock_timeout.
   SqlStatus RunInterruptible(const std::function<void()>& call);
+  sql::HistoryAccess* History() override;
   sql::CatalogLookup* Catalog() override { return &lookup_; }
   sql::RoutineRunner* Routines() override;
   SqlStatus DumpExtensionTable(uint32_t table, std::string_view condition) override;

@@ -14,6 +14,7 @@ namespace borealis::session {
 // The settings that the writer itself reads. Others are found by name.
 enum class SettingId : uint8_t {
   kApplicationName,
+  kAsOf,
   kByteaOutput,
   kBytesMax,
   kClientEncoding,
@@ -94,6 +95,8 @@ std::string_view SettingUnitName(SettingUnit unit);
 sql::SqlResult<std::string> JoinSettingValues(std::string_view name,
                                               const std::vector<std::string>& values);
 
+// Returns the OID of bigint if a value of borealis.as_of is a version, else that of timestamptz.
+uint32_t AsOfType(std::string_view text);
 // Reads PostgreSQL's spellings of a Boolean: "on", "tru", "0".
 std::optional<bool> ParseSettingBool(std::string_view text);
 // Splits 'a, "B c", d' into names; none when it is malformed.

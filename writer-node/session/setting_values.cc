@@ -201,6 +201,11 @@ std::string_view SettingUnitName(SettingUnit unit) {
   return kNames[static_cast<size_t>(unit)];
 }
 
+uint32_t AsOfType(std::string_view text) {
+  const bool digits = text.find_first_not_of("0123456789") == std::string_view::npos;
+  return digits ? sql::oid::kInt8 : sql::oid::kTimestamptz;
+}
+
 SqlResult<std::string> CanonicalSettingValue(const SettingDefinition& definition,
                                              std::string_view text) {
   SQL_ASSIGN_OR_RETURN(std::string value, CanonicalOfType(definition, text));
@@ -210,6 +215,11 @@ SqlResult<std::string> CanonicalSettingValue(const SettingDefinition& definition
     if (config.ok()) return "pg_catalog." + sql::ToText(type, *config);
     return SqlStatus(
         "22023", R"(invalid value for parameter "default_text_search_config": ")" + value + "\"");
+  }
+  if (definition.id == SettingId::kAsOf && !value.empty() &&
+      !sql::TextInput(sql::Type{AsOfType(value)}, value).ok()) {
+    return sql::SqlStatus("22023", "invalid value for parameter \"borealis.as_of\": \"" + value + "\"")
+        .WithHint("Give a version, or a time such as '2026-05-01 12:30:00+00'.");
   }
   if (!definition.only_default) return value;
   if (definition.name.starts_with("lc_") && IsBuiltInLocale(value)) return value;

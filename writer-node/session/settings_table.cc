@@ -118,6 +118,7 @@ void AddOwn(std::vector<SettingDefinition>* all) {
            Number(kTempFileLimit, "temp_file_limit", "-1", -1, kIntMax,
                   "Limits the total size of the temporary files of a statement; -1 means no limit.",
                   SettingUnit::kKilobytes)),
+       Text(kAsOf, "borealis.as_of", "", "A time or a version at which transactions read."),
        Internal(Text(kWriter, "borealis.writer", "", "The name of this writer.")),
        Reported(Text(kApplicationName, "application_name", "",
                      "Sets the application name to be reported.")),

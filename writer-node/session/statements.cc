@@ -3,6 +3,7 @@
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/ddl_host.h"
 #include "writer-node/session/errors.h"
+#include "writer-node/session/history/history_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -86,11 +87,16 @@ sql::SqlStatus Session::Explain(SqlStatus status) const {
   return why.ok() ? status : why;
 }
 
+sql::HistoryAccess* Session::History() {
+  return &Hooks<HistorySession>();
+}
+
 sql::SqlStatus Session::RunInTransaction(const Work& work, bool auto_commit, Outcome* outcome) {
   began_transaction_ = block_.state() == IdleState();
   if (auto_commit) return RunAutoCommit(work, outcome);
   // Work that ends a failed block looks at the state itself (utility.cc).
   if (block_.state() == IdleState()) SQL_RETURN_IF_ERROR(block_.StartImplicit());
+  HistorySession::FollowSetting(*this);
   return work(outcome);
 }
 
@@ -102,6 +108,7 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
   for (int attempt = 0;; ++attempt) {
     *outcome = {};
     SQL_RETURN_IF_ERROR(block_.StartImplicit());
+    HistorySession::FollowSetting(*this);
     SqlStatus status = work(outcome);
     // Whoever has waited long for a row has not lost often.
     if (block_.txn() != nullptr) began += block_.txn()->lock_wait();

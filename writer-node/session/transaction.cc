@@ -71,6 +71,14 @@ SqlStatus TransactionBlock::Start(State state) {
   return {};
 }
 
+void TransactionBlock::ReadPast(const std::string& as_of,
+                                std::function<Result<Version>()> version) {
+  as_of_ = as_of;
+  txn_->ReadPast(as_of.empty() ? nullptr : std::move(version));
+  if (!txn_->reads_past()) (void)txn_->SetReadOnly(read_only_);  // it has no snapshot, so this holds
+  settings_->SetInternal(SettingId::kTransactionReadOnly, read_only() ? "on" : "off");
+}
+
 SqlStatus TransactionBlock::StartImplicit() {
   return state_ == State::kIdle ? Start(State::kImplicit) : SqlStatus();
 }
@@ -84,6 +92,7 @@ SqlStatus TransactionBlock::CheckUsable() const {
 void TransactionBlock::End(bool committed) {
   txn_.reset();  // rolls back what is still active
   points_.clear();
+  as_of_.clear();
   has_ddl_ = false;
   state_ = State::kIdle;
   settings_->EndTransaction(committed);

@@ -67,10 +67,14 @@ class TransactionBlock {
   txn::Txn* txn() { return txn_.get(); }
   // Of the first statement; now when idle.
   env::WallTime started() const;
-  bool read_only() const { return read_only_; }
+  bool read_only() const { return read_only_ || !as_of_.empty(); }
+  // Returns the value of borealis.as_of that the transaction follows; empty for the present.
+  const std::string& as_of() const { return as_of_; }
+  // Makes it follow another value, whose version `version` returns.
+  void ReadPast(const std::string& as_of, std::function<Result<Version>()> version);
   txn::Isolation isolation() const { return isolation_; }
-  // The transaction wrote to the catalog, so its own view of it is needed.
-  bool has_ddl() const { return has_ddl_; }
+  // The transaction wrote to the catalog or reads the past, so its own view of it is needed.
+  bool has_ddl() const { return has_ddl_ || !as_of_.empty(); }
   // How many of them ROLLBACK TO could name.
   size_t savepoints() const { return points_.size(); }
   void set_has_ddl() { has_ddl_ = true; }
@@ -145,6 +149,7 @@ class TransactionBlock {
   std::unique_ptr<txn::Txn> txn_;
   txn::Isolation isolation_ = txn::Isolation::kRepeatableRead;
   bool read_only_ = false;
+  std::string as_of_;
   bool has_ddl_ = false;
   bool has_queried_ = false;
   // The session sees its own writes, also with borealis.read_consistency = local.

@@ -88,6 +88,12 @@ class Storage {
   using PendingVersion = std::function<Result<Version>()>;
   virtual PendingVersion StartReadIndex(Milliseconds timeout) = 0;
 
+  // Returns the version that a time stands for (docs/design/history.md). kBelowHorizon if it is too
+  // long ago, kInvalidArgument if it is in the future, kUnavailable.
+  virtual Result<Version> VersionAt(env::WallTime /*time*/, Milliseconds /*timeout*/) {
+    return Unsupported("this storage keeps no times");
+  }
+
   // Values at a version, in the order of the keys: of as many of the first ones as fit into one
   // answer, and of one at least (unless there is none). kUnavailable, kBelowHorizon.
   virtual Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,

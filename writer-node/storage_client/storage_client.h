@@ -88,6 +88,7 @@ class StorageClient final : public Storage {
   Status WaitForLocal(Version version, Milliseconds timeout) override;
   Result<Version> ReadIndex(Milliseconds timeout) override { return StartReadIndex(timeout)(); }
   PendingVersion StartReadIndex(Milliseconds timeout) override;
+  Result<Version> VersionAt(env::WallTime time, Milliseconds timeout) override;
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
   Result<ScanPage> Scan(Version version, const ScanSpec& spec) override;

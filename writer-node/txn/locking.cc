@@ -168,7 +168,7 @@ void Txn::MoveSnapshot(Version version) {
 bool Txn::AdvanceSnapshot() {
   const bool own =
       options_.isolation == Isolation::kReadCommitted || snapshot_statement_ == statement_;
-  if (!has_snapshot_ || !own || LockVersion() <= snapshot_) return false;
+  if (!has_snapshot_ || !own || reads_past() || LockVersion() <= snapshot_) return false;
   MoveSnapshot(LockVersion());
   return true;
 }

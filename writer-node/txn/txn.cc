@@ -107,7 +107,27 @@ bool Txn::ShouldAskAhead() const {
          options_.isolation != Isolation::kSerializable && manager_->ShouldAskAhead();
 }
 
+void Txn::ReadPast(std::function<Result<Version>()> version) {
+  if (had_snapshot_ || has_writes()) {
+    version = [] {
+      return Result<Version>(
+          InvalidArgument("borealis.as_of cannot change after a transaction's first query"));
+    };
+    has_snapshot_ = had_snapshot_ = false;
+  }
+  past_version_ = std::move(version);
+  if (reads_past()) options_.read_only = true;
+}
+
 Status Txn::TakeSnapshot() {
+  if (reads_past()) {
+    if (!had_snapshot_) {
+      ASSIGN_OR_RETURN(snapshot_, past_version_());
+    }
+    snapshot_strong_ = had_snapshot_ = true;
+    MoveSnapshot(snapshot_);
+    return Status::Ok();
+  }
   RETURN_IF_ERROR(AwaitLocks());
   if (start_local_) {
     snapshot_ = manager_->storage_->local_version();
@@ -160,6 +180,7 @@ void Txn::RestartStatement() {
 
 Result<Txn::StrongCheck> Txn::EnsureStrong() {
   BOREALIS_CHECK(active_);
+  if (reads_past()) RETURN_IF_ERROR(EnsureSnapshot().status());
   if (has_snapshot_ && snapshot_strong_) return StrongCheck::kStands;
   const bool asked_ahead = asked_ != nullptr;
   const auto pending = asked_ahead ? std::exchange(asked_, nullptr)

@@ -189,6 +189,10 @@ class Txn {
   Result<Version> EnsureSnapshot();
   // Reads at a version that another transaction has exported.
   Status UseSnapshot(Version version);
+  // Makes it read-only, at the version that `version` returns when it is first needed. Null makes it
+  // read the present again. If it has had a snapshot already, all further reads fail instead.
+  void ReadPast(std::function<Result<Version>()> version);
+  bool reads_past() const { return past_version_ != nullptr; }
   // The snapshot in use, none before it was taken.
   Version snapshot() const { return snapshot_; }
   // False when the snapshot came from the local version (start_local).
@@ -438,6 +442,7 @@ class Txn {
   bool snapshot_strong_ = false;
   bool start_local_ = false;
   bool snapshot_too_old_ = false;
+  std::function<Result<Version>()> past_version_;  // of ReadPast
   // Set by NestedStatement: how many frames keep their snapshot over BeginStatement(), and the
   // snapshot of the outermost statement, which must stay readable.
   int keep_snapshot_ = 0;
