@@ -5,7 +5,7 @@
 namespace borealis::txn {
 
 Status Txn::UseSnapshot(Version version) {
-  if (had_snapshot_ || options_.isolation == Isolation::kReadCommitted) {
+  if (had_snapshot_ || reads_past() || options_.isolation == Isolation::kReadCommitted) {
     return InvalidArgument("only a transaction's first and lasting snapshot can be chosen");
   }
   snapshot_ = version;

@@ -79,7 +79,9 @@ class ServingReconciler {
     std::unique_lock lock(mu_);
     if (object.is_null() || kube::BeingDeleted(object)) {
       context_.nodes.SetTargets(key, {});
-      context_.nodes.SetCredentials(key, nullptr);
+      if (object.is_null()) context_.nodes.SetCredentials(key, nullptr);
+      // A final backup still needs them, also in an operator that has just started.
+      if (!object.is_null()) NodeCredentials().Refresh(context_, ns, name);
       memory_.erase(key);
       return {};
     }
