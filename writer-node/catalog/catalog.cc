@@ -198,7 +198,8 @@ Result<SnapshotPtr> Catalog::ForTxn(txn::Txn* txn) {
   if (txn->reads_past()) {
     // It has no DDL of its own, so its overlay is free to keep this.
     if (txn->overlay() == nullptr) {
-      ASSIGN_OR_RETURN(const Version now, manager_->storage()->ReadIndex(txn->options().quorum_wait));
+      ASSIGN_OR_RETURN(const Version now,
+                       manager_->storage()->ReadIndex(txn->options().quorum_wait));
       ASSIGN_OR_RETURN(const SnapshotPtr today, At(now));
       ASSIGN_OR_RETURN(const SnapshotPtr then, At(version));
       ASSIGN_OR_RETURN(SnapshotPtr past, WithRulesOfToday(then, today));

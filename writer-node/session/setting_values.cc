@@ -218,7 +218,8 @@ SqlResult<std::string> CanonicalSettingValue(const SettingDefinition& definition
   }
   if (definition.id == SettingId::kAsOf && !value.empty() &&
       !sql::TextInput(sql::Type{AsOfType(value)}, value).ok()) {
-    return sql::SqlStatus("22023", "invalid value for parameter \"borealis.as_of\": \"" + value + "\"")
+    return sql::SqlStatus("22023",
+                          "invalid value for parameter \"borealis.as_of\": \"" + value + "\"")
         .WithHint("Give a version, or a time such as '2026-05-01 12:30:00+00'.");
   }
   if (!definition.only_default) return value;

@@ -75,7 +75,8 @@ void TransactionBlock::ReadPast(const std::string& as_of,
                                 std::function<Result<Version>()> version) {
   as_of_ = as_of;
   txn_->ReadPast(as_of.empty() ? nullptr : std::move(version));
-  if (!txn_->reads_past()) (void)txn_->SetReadOnly(read_only_);  // it has no snapshot, so this holds
+  if (!txn_->reads_past())
+    (void)txn_->SetReadOnly(read_only_);  // it has no snapshot, so this holds
   settings_->SetInternal(SettingId::kTransactionReadOnly, read_only() ? "on" : "off");
 }
 

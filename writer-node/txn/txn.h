@@ -189,8 +189,8 @@ class Txn {
   Result<Version> EnsureSnapshot();
   // Reads at a version that another transaction has exported.
   Status UseSnapshot(Version version);
-  // Makes it read-only, at the version that `version` returns when it is first needed. Null makes it
-  // read the present again. If it has had a snapshot already, all further reads fail instead.
+  // Makes it read-only, at the version that `version` returns when it is first needed. Null makes
+  // it read the present again. If it has had a snapshot already, all further reads fail instead.
   void ReadPast(std::function<Result<Version>()> version);
   bool reads_past() const { return past_version_ != nullptr; }
   // The snapshot in use, none before it was taken.

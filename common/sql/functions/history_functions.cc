@@ -1,5 +1,5 @@
-// borealis.as_of, borealis.backtrack and borealis.current_version. The binder finds them under these
-// names, although no schema `borealis` is stored.
+// borealis.as_of, borealis.backtrack and borealis.current_version. The binder finds them under
+// these names, although no schema `borealis` is stored.
 #include "common/sql/functions_internal.h"
 #include "common/sql/history.h"
 

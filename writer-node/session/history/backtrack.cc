@@ -13,7 +13,8 @@ namespace {
 using Names = std::vector<std::string>;
 
 // Joins `pattern`, with each '@' replaced by the name, for all names.
-std::string ForEachName(const Names& names, std::string_view pattern, const char* separator = ", ") {
+std::string ForEachName(const Names& names, std::string_view pattern,
+                        const char* separator = ", ") {
   std::string out;
   for (const std::string& name : names) {
     if (!out.empty()) out += separator;
@@ -22,7 +23,8 @@ std::string ForEachName(const Names& names, std::string_view pattern, const char
   return out;
 }
 
-// Builds the parts of the statement for one table. In them `n` is a row of now, and `p` of the past.
+// Builds the parts of the statement for one table. In them `n` is a row of now, and `p` of the
+// past.
 struct TableDifference {
   std::string table;   // qualified and quoted
   std::string suffix;  // of the names of its parts
@@ -45,18 +47,19 @@ struct TableDifference {
     if (key.empty()) {
       // Equal rows cannot be told apart, so all are replaced where their number has changed.
       const std::string changed = "changed" + suffix;
-      sql += changed + " AS (SELECT image FROM (SELECT " + Image(stored, "n") + " AS image, 1 AS d FROM " +
-             table + " n UNION ALL SELECT " + Image(stored, "p") + ", -1 FROM " + past +
-             " p) x GROUP BY image HAVING pg_catalog.sum(d) <> 0), ";
+      sql += changed + " AS (SELECT image FROM (SELECT " + Image(stored, "n") +
+             " AS image, 1 AS d FROM " + table + " n UNION ALL SELECT " + Image(stored, "p") +
+             ", -1 FROM " + past + " p) x GROUP BY image HAVING pg_catalog.sum(d) <> 0), ";
       surplus = Image(stored, "n") + " IN (SELECT image FROM " + changed + ")";
       missing = Image(stored, "p") + " IN (SELECT image FROM " + changed + ")";
     }
-    sql += "deleted" + suffix + " AS (DELETE FROM " + table + " n WHERE " + surplus + " RETURNING 1), ";
+    sql += "deleted" + suffix + " AS (DELETE FROM " + table + " n WHERE " + surplus +
+           " RETURNING 1), ";
     sql += "updated" + suffix + " AS (";
     sql += key.empty() || updatable.empty()
                ? "SELECT WHERE false"
-               : "UPDATE " + table + " n SET " + ForEachName(updatable, "@ = p.@") + " FROM " + past +
-                     " p WHERE " + same_key + " AND " + Image(updatable, "n") + " <> " +
+               : "UPDATE " + table + " n SET " + ForEachName(updatable, "@ = p.@") + " FROM " +
+                     past + " p WHERE " + same_key + " AND " + Image(updatable, "n") + " <> " +
                      Image(updatable, "p") + " RETURNING 1";
     return sql + "), inserted" + suffix + " AS (INSERT INTO " + table + " (" +
            ForEachName(stored, "@") + ") OVERRIDING SYSTEM VALUE SELECT " +
@@ -98,13 +101,15 @@ sql::SqlResult<sql::TableFunctionRowsPtr> HistorySession::Backtrack(
     if (oid.is_null()) return sql::SqlStatus("22004", "a table to backtrack must not be null");
     const auto listed = [&](const sql::Row& row) { return row[0].int_value() == oid.int_value(); };
     if (std::ranges::any_of(rows, listed)) continue;
-    const catalog::TablePtr today = catalog->FindTableByOid(static_cast<catalog::Oid>(oid.int_value()));
+    const catalog::TablePtr today =
+        catalog->FindTableByOid(static_cast<catalog::Oid>(oid.int_value()));
     if (today == nullptr) return sql::SqlStatus("42809", "only tables can be backtracked");
     SQL_ASSIGN_OR_RETURN(const PastTable then, FindPastTable(past, *today));
     TableDifference difference{QualifiedName(*today), std::to_string(rows.size()), {}, {}, {}};
     difference.ChooseColumns(*today, then.columns);
     if (difference.stored.empty()) {
-      return sql::SqlStatus("55000", "table \"" + today->name + "\" has none of its former columns");
+      return sql::SqlStatus("55000",
+                            "table \"" + today->name + "\" has none of its former columns");
     }
     parts.push_back(difference.Parts(version));
     counts.push_back(difference.Counts());
@@ -117,7 +122,8 @@ sql::SqlResult<sql::TableFunctionRowsPtr> HistorySession::Backtrack(
     return sql::SqlStatus();
   };
   const txn::NestedStatement nested(context_.txn(), /*keeps_snapshot=*/false);
-  const std::string text = "WITH " + ForEachName(parts, "@") + " SELECT " + ForEachName(counts, "@");
+  const std::string text =
+      "WITH " + ForEachName(parts, "@") + " SELECT " + ForEachName(counts, "@");
   SQL_RETURN_IF_ERROR(context_.RunNestedSql(text, options).status());
   return sql::MakeFixedRows(std::move(rows));
 }

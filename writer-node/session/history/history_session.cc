@@ -25,7 +25,8 @@ class PastRows final : public sql::TableFunctionRows {
       const sql::Type& then = run_->plan().columns[i].type;
       const sql::Type& now = types_[i];
       // A user-defined type may have been altered without changing its OID.
-      const bool same = then.oid == now.oid && then.typmod == now.typmod && now.definition == nullptr;
+      const bool same =
+          then.oid == now.oid && then.typmod == now.typmod && now.definition == nullptr;
       if (same || (*row)[i].is_null()) continue;
       std::string text;
       sql::TextOutput(then, (*row)[i], &text, io_);
@@ -86,8 +87,8 @@ sql::SqlResult<int64_t> HistorySession::VersionOf(sql::TypeOid type, const sql::
   storage_client::Storage& storage = *context_.services().txns->storage();
   if (type == sql::oid::kTimestamptz) {
     // Keeps infinity in range, and times before 1970 above "none".
-    const int64_t micros = std::clamp<int64_t>(when.int_value(), 1 - sql::kPostgresEpochMicros,
-                                               INT64_MAX / 64);
+    const int64_t micros =
+        std::clamp<int64_t>(when.int_value(), 1 - sql::kPostgresEpochMicros, INT64_MAX / 64);
     const env::WallTime time(env::Duration(micros + sql::kPostgresEpochMicros));
     SQL_ASSIGN_OR_RETURN_BASE(const Version version, storage.VersionAt(time, QuorumWait()));
     return static_cast<int64_t>(version.value());
@@ -105,7 +106,8 @@ sql::SqlResult<HistorySession::Past> HistorySession::OpenPast(int64_t version) {
   txn::TxnOptions options;
   options.quorum_wait = QuorumWait();
   Past past{context_.services().txns->Begin(options), nullptr};
-  past.txn->ReadPast([version] { return Result<Version>(Version(static_cast<uint64_t>(version))); });
+  past.txn->ReadPast(
+      [version] { return Result<Version>(Version(static_cast<uint64_t>(version))); });
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr today, context_.ExactCatalog());
   SQL_ASSIGN_OR_RETURN_BASE(past.catalog, context_.services().catalog->ForTxn(past.txn.get()));
   past.catalog = past.catalog->ForDatabase(today->database().oid);
@@ -141,7 +143,8 @@ sql::SqlResult<sql::TableFunctionRowsPtr> HistorySession::RowsAsOf(const sql::Ty
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog, context_.ExactCatalog());
   const catalog::TablePtr today = catalog->FindTableByRowType(row_type.oid);
   if (today == nullptr) {
-    return sql::SqlStatus("42809", "the first argument of borealis.as_of must be a table's row type")
+    return sql::SqlStatus("42809",
+                          "the first argument of borealis.as_of must be a table's row type")
         .WithHint("Write borealis.as_of(NULL::my_table, ...).");
   }
   SQL_ASSIGN_OR_RETURN(Past past, OpenPast(version));
