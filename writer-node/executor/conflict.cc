@@ -88,7 +88,7 @@ SqlStatus Serialization(const Status& status, const txn::Txn& txn,
     error.set_hint(
         "There may have been no conflict: more was written while this transaction ran than the "
         "storage members keep track of. Run it again, in smaller parts if it is large, and not "
-        "beside another bulk change or right after a large table was dropped.");
+        "beside another bulk change of the same table.");
   }
   std::string who =
       conflict->winner_writer.empty()
