@@ -15,6 +15,8 @@ constexpr size_t kReadBytesLarge = 256 * 1024;
 constexpr size_t kFlushBytes = 64 * 1024;
 constexpr size_t kUnsentBytesMax = 1 << 20;
 constexpr size_t kKeepBytes = 64 * 1024;
+constexpr size_t kLongMessageBytes = 1 << 20;
+constexpr size_t kMessageCopies = 3;  // that its reader makes before it checks for memory again
 
 // The largest body of a message of this type; 0 when there is no such message.
 size_t BodyMax(char type, bool logged_in) {
@@ -68,7 +70,11 @@ Status Connection::Fill(size_t n) {
     const size_t missing = n - have;
     // Never more than was asked for beyond one small buffer, and large messages in bounded steps.
     const size_t want = std::clamp(missing, kReadBytes, kReadBytesLarge);
-    if (in_.capacity() < have + want) in_.reserve(std::max(have + want, 2 * have));
+    if (in_.capacity() < have + want) {
+      if (n > kLongMessageBytes && memory_check_)
+        RETURN_IF_ERROR(memory_check_(kMessageCopies * n - have));
+      in_.reserve(std::max(have + want, 2 * have));
+    }
     in_.resize(have + want);
     Result<size_t> got = 0;
     reading_ = true;

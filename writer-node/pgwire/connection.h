@@ -1,6 +1,7 @@
 // Connection: one client's byte stream cut into messages, and the buffer of what is to be sent.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -45,6 +46,11 @@ class Connection {
   // byte that is no type.
   Result<FrontendType> PeekType();
   void set_logged_in() { logged_in_ = true; }
+  // `check` is asked for room whenever the buffer grows for a long message. Its error ends the
+  // read.
+  void set_memory_check(std::function<Status(size_t bytes)> check) {
+    memory_check_ = std::move(check);
+  }
   // For all reads until changed.
   void set_read_deadline(std::optional<env::MonotonicTime> deadline) { deadline_ = deadline; }
   // From another fiber of the loop: a read that waits for bytes ends with kCancelled, and so does
@@ -98,6 +104,7 @@ class Connection {
   std::optional<env::MonotonicTime> deadline_;
   Bytes in_;  // received; read up to position_
   size_t position_ = 0;
+  std::function<Status(size_t)> memory_check_;
   Encoder out_;
   uint64_t bytes_sent_ = 0;
 };

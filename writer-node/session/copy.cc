@@ -76,6 +76,8 @@ class CopyTransfer {
       if (!message.ok()) {
         SQL_RETURN_IF_ERROR(context_.functions().CheckCancel());
         broken_ = true;
+        if (message.code() == Code::kResourceExhausted)
+          return {"53200", "out of memory: the message is too long for this writer"};
         if (message.code() == Code::kCorruption) return {"08P01", message.status().message()};
         return {"08006", "unexpected EOF on client connection with an open transaction"};
       }

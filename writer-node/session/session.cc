@@ -58,6 +58,9 @@ Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, i
       session_started_(manager->services().loop->clock().Wall()),
       state_changed_(session_started_),
       cancel_event_(*manager->services().loop) {
+  connection_.set_memory_check([workspace = services_.txns->workspace()](size_t bytes) {
+    return workspace->CheckAllocation(bytes);
+  });
   virtual_tables_.session = this;
   // First: deferred triggers fire before deferred constraints are checked.
   code_ = static_cast<CodeSession*>(
@@ -144,6 +147,9 @@ bool Session::OnReadFailure(const Status& status) {
       } else {
         SendFatal("25P03", "terminating connection due to idle-in-transaction timeout");
       }
+      return false;
+    case Code::kResourceExhausted:
+      SendFatal("53200", "out of memory: the message is too long for this writer");
       return false;
     case Code::kCorruption:
       ProtocolError(status.message());
