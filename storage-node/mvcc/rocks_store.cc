@@ -131,8 +131,10 @@ std::vector<rocksdb::ColumnFamilyDescriptor> RocksStore::Families(
   rows.max_bytes_for_level_base = 8 * options.write_buffer_bytes;
   rows.compaction_filter_factory = garbage_;
   // What a compaction had to keep, since the horizon was lower then, goes with the next one; none
-  // may stay away for long, also where nothing is written.
-  rows.periodic_compaction_seconds = 24 * 3600;
+  // may stay away for long, also where nothing is written. New data reaches the last level within
+  // days. Files there are rewritten less often, because base backups share those that stay.
+  rows.ttl = 24 * 3600;
+  rows.periodic_compaction_seconds = 7 * 24 * 3600;
 
   return {{rocksdb::kDefaultColumnFamilyName, plain}, {"rows", rows}, {"verdicts", plain}};
 }

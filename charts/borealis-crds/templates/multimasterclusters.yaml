@@ -55,7 +55,7 @@ spec:
                 type: string
                 default: Retain
                 enum: [Retain, Delete, Snapshot]
-                description: What becomes of the volumes when the cluster is deleted.
+                description: What becomes of the volumes when the cluster is deleted. Snapshot deletes them after a last backup.
               writers:
                 type: object
                 default: {}

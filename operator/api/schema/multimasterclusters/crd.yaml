@@ -56,7 +56,7 @@ spec:
                   type: string
                   default: Retain
                   enum: [Retain, Delete]
-                  description: What becomes of the volumes when the cluster is deleted.
+                  description: What becomes of the volumes when the cluster is deleted. Snapshot deletes them after a last backup.
                 writers:
                   type: object
                   default: {}
