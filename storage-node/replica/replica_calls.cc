@@ -1,5 +1,6 @@
 // What writers ask of a member: commits, reads, incarnations, locks, verdicts, promises.
 #include "common/wire/log_entry.h"
+#include "storage-node/certifier/retained_records.h"
 #include "storage-node/replica/replica.h"
 
 namespace borealis::replica {
