@@ -8,6 +8,7 @@
 #include "operator/nodes/credentials.h"
 #include "operator/nodes/heartbeats.h"
 #include "proto/admin.pb.h"
+#include "proto/fault.pb.h"
 
 namespace borealis::nodes {
 namespace {
@@ -102,6 +103,19 @@ class GrpcNodes final : public Nodes {
     return client_
         ->Call<v1::PauseRequest, v1::PauseResponse>(address, Method(role, "Pause"), request,
                                                     kCallTimeout)
+        .status();
+  }
+
+  Status Inject(const std::string& address, const Fault& fault) override {
+    v1::InjectRequest request;
+    request.set_type(static_cast<v1::InjectRequest::Type>(fault.type));
+    request.set_duration_ms(fault.duration_ms);
+    request.set_delay_ms(fault.delay_ms);
+    request.set_cluster_id(fault.cluster_id);
+    for (const std::string& peer : fault.peers) request.add_peers(peer);
+    return client_
+        ->Call<v1::InjectRequest, v1::InjectResponse>(address, "/borealis.v1.Faults/Inject",
+                                                      request, kCallTimeout)
         .status();
   }
 

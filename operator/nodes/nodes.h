@@ -109,6 +109,16 @@ inline bool MayVote(const Beat& learner) {
   return learner.ready && learner.backlog <= kBacklogMax;
 }
 
+// A fault inside a node (proto/fault.proto, whose numbers the types have).
+struct Fault {
+  enum class Type { kCutLink = 1, kSlowLink, kSlowDisk, kFailDisk, kFullDisk, kPowerLoss };
+  Type type = Type::kCutLink;
+  uint32_t duration_ms = 0;
+  uint32_t delay_ms = 0;
+  std::vector<std::string> peers = {};  // IP addresses
+  std::string cluster_id = {};
+};
+
 // Thread-safe.
 class Nodes {
  public:
@@ -132,6 +142,9 @@ class Nodes {
   // Asks the leader at `address` to raise the level, for good. kUnavailable: not now.
   virtual Status RaiseLevel(const std::string& /*address*/, uint32_t /*level*/) {
     return Unsupported("these nodes have no levels");
+  }
+  virtual Status Inject(const std::string& /*address*/, const Fault&) {
+    return Unsupported("these nodes take no faults");
   }
   // Sets the certificate with which the group's targets are called, if they have `tls`.
   virtual void SetCredentials(const std::string& /*group*/,
