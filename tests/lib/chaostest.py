@@ -11,11 +11,11 @@ import re
 import subprocess
 import time
 
-from kubetest import NAMESPACE, SYSTEM, wait_until
+from kubetest import NAMESPACE, wait_until
 
 ROOT = pathlib.Path(os.environ["BOREALIS_ROOT"])
 EXAMPLES = sorted(ROOT.glob("examples/chaos-*.yaml"))
-PLANT, PLANTED = "ack_before_quorum", "planted"  # the bug; the namespace and image tag of what carries it
+PLANTED = "planted"  # the namespace of clusters that carry a bug
 ENDED = ("Passed", "Failed", "Error")
 
 
@@ -47,6 +47,11 @@ def renamed(text, name):
     return text
 
 
+def manifest(name, **spec):
+    return {"apiVersion": "borealisdb.io/v1alpha1", "kind": "ChaosTest", "metadata": {"name": name},
+            "spec": {"clusterRef": {"name": "shop"}, **spec}}
+
+
 def run_to_its_end(shop, name, text, namespace):
     """Applies the ChaosTest in TEXT and waits for its verdict; it is deleted afterwards."""
     began = time.monotonic()
@@ -67,7 +72,11 @@ def run_example(shop, example, number):
     """The example, on the fixture's cluster: it must pass, its faults be real, and its status hold the figures."""
     shop.wait_ready(seconds=120)
     name = f"{example.stem}-{number}-{int(time.time())}"
-    spec, run, columns = run_to_its_end(shop, name, renamed(example.read_text(), name), NAMESPACE)
+    return run_to_pass(shop, name, renamed(example.read_text(), name))
+
+
+def run_to_pass(shop, name, text):
+    spec, run, columns = run_to_its_end(shop, name, text, NAMESPACE)
     try:
         check_passed(shop, spec, run, columns)
     except (AssertionError, KeyError) as error:
@@ -90,103 +99,62 @@ def check_faults(shop, spec, status, namespace):
     faults = status["faults"]
     assert [f["name"] for f in status["result"]["perFault"]] == [f["name"] for f in faults], "faults without figures"
     assert len(faults) == len(spec["faults"]), "not every fault was made"
-    made = {p["metadata"]["name"]: moment(p["metadata"]["creationTimestamp"]) for p in shop.get(
-        "pods", namespace=namespace, selector=f"borealisdb.io/cluster={spec['clusterRef']['name']}")}
+
+    def made():
+        return {p["metadata"]["name"]: moment(p["metadata"]["creationTimestamp"]) for p in shop.get(
+            "pods", namespace=namespace, selector=f"borealisdb.io/cluster={spec['clusterRef']['name']}")}
+
     for planned, fault in zip(spec["faults"], faults):
         targets = fault["target"].split(",")
-        assert len(targets) == planned["target"]["count"] and "error" not in fault, fault
+        several = "role" not in planned["target"] or planned["type"] in ("PartitionZone", "DrainNode")
+        assert (several or len(targets) == planned["target"]["count"]) and "error" not in fault, fault
         late = (moment(fault["injectedAt"]) - moment(status["startedAt"])).total_seconds() - int(planned["at"].rstrip("s"))
         assert -1 <= late <= 5, f"the fault {fault['name']} was made {late} s late"
-        if planned["type"] == "KillPod":
-            assert all(made[t] >= moment(fault["injectedAt"]) for t in targets), (fault, made)
+        if planned["type"] in ("KillPod", "DrainNode"):
+            wait_until(f"the pods of {fault['name']} were replaced", 60, lambda fault=fault: all(
+                made()[target] >= moment(fault["injectedAt"]) for target in fault["target"].split(",")))
     assert moment(status["startedAt"]) < moment(status["finishedAt"]), status
 
 
 class PlantedMembers:
-    """While it lasts, the operator looks after the namespace `planted` alone, and its members carry the bug.
+    """Runs ChaosTests on new clusters whose members carry a bug. Writers, the workload and its checks are the tested build's."""
 
-    The fixture's own cluster goes on by itself meanwhile: its pods are neither touched nor looked after. Members and
-    nothing else come from the planted build; writers, the workload and its checks are those that are tested elsewhere.
-    """
+    def __init__(self, shop, bug):
+        self.shop, self.bug = shop, bug
+        self.preset = "plant" if bug == "ack_before_quorum" else "mutants"
+        subprocess.run([ROOT / "images/build", "--preset", self.preset, "--tag", self.preset, "--only", "storage"], check=True)
+        self.shop.provider.load([ROOT / f"build/{self.preset}/images/borealis-storage.tar"])
 
-    def __init__(self, shop):
-        self.shop = shop
+    def run_example(self, example, number):
+        name = f"{example}-{number}"
+        return self.run(name, renamed((ROOT / f"examples/{example}.yaml").read_text(), name))
 
-    def __enter__(self):
-        archive = ROOT / "build/plant/images/borealis-storage.tar"
-        for command in ([ROOT / "scripts/build", "--preset", "plant", "borealis-storage"],
-                        [ROOT / "images/build", "--preset", "plant", "--tag", PLANTED, "--only", "storage"]):
-            subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=600)
-        self.shop.provider.load([archive])
-        self.shop.kubectl("create", "namespace", PLANTED)
-        deployment = self.shop.get("deployment", "borealis-operator", SYSTEM)
-        self.arguments = deployment["spec"]["template"]["spec"]["containers"][0]["args"]
-        image = next(a for a in self.arguments if a.startswith("--storage-image=")).rpartition(":")[0]
-        changed = [a for a in self.arguments if not a.startswith(("--storage-image=", "--namespace="))]
+    def run(self, name, text, members=6):
+        """The ChaosTest in TEXT must end Failed, with lost > 0."""
+        namespace = f"{PLANTED}-{int(time.time())}"
+        container = {"name": "storage", "image": f"localhost/borealis-storage:{self.preset}",
+                     "env": [{"name": "BOREALIS_PLANTED_BUG", "value": self.bug}]}
+        storage = {"members": members, "size": "1Gi", "podTemplate": {"spec": {"containers": [container]}}}
+        cluster = {"apiVersion": "borealisdb.io/v1alpha1", "kind": "MultiMasterCluster", "metadata": {"name": "shop"},
+                   "spec": {"writers": {"replicas": 2}, "storage": storage, "chaos": {"enabled": True}}}
+        self.shop.kubectl("create", "namespace", namespace)
         try:
-            self.set_arguments([*changed, f"{image}:{PLANTED}", f"--namespace={PLANTED}"])
-        except BaseException:
-            self.__exit__()
-            raise
-        return self
-
-    def __exit__(self, *_exception):
-        self.shop.kubectl("delete", "namespace", PLANTED, "--wait=false")
-        self.set_arguments(self.arguments)
-        self.shop.wait_ready(seconds=120)
-
-    def set_arguments(self, arguments):
-        """Both replicas with these, and none with others: the old one may lead until it has ended."""
-        patch = [{"op": "replace", "path": "/spec/template/spec/containers/0/args", "value": arguments}]
-        self.shop.kubectl("-n", SYSTEM, "patch", "deployment", "borealis-operator", "--type=json", "-p", json.dumps(patch))
-        self.shop.kubectl("-n", SYSTEM, "rollout", "status", "deployment/borealis-operator", "--timeout=120s")
-        wait_until("the operators before have ended", 60, lambda: all(
-            p["spec"]["containers"][0]["args"] == arguments for p in self.shop.get(
-                "pods", namespace=SYSTEM, selector="app.kubernetes.io/name=borealis-operator")))
-
-    def run(self, number, example="chaos-kill-leader"):
-        """A new cluster under the example, in which only the cluster has another name: it must end Failed, lost > 0."""
-        cluster = f"shop-{number}"
-        quickstart = renamed((ROOT / "examples/quickstart.yaml").read_text(), cluster)
-        quickstart = quickstart.replace("spec:\n", "spec:\n  deletionPolicy: Delete\n", 1)
-        self.shop.kubectl("-n", PLANTED, "apply", "-f", "-", input=quickstart)
-        try:
-            self.wait_ready(cluster)
-            name = f"{example}-{number}-{int(time.time())}"
-            text = renamed((ROOT / f"examples/{example}.yaml").read_text(), name)
-            text, replaced = re.subn(r"clusterRef: {name: shop}", f"clusterRef: {{name: {cluster}}}", text)
-            assert replaced == 1, text
-            spec, run, _columns = run_to_its_end(self.shop, name, text, PLANTED)
+            self.shop.kubectl("-n", namespace, "apply", "-f", "-", input=json.dumps(cluster))
+            self.shop.kubectl("-n", namespace, "wait", "--for=condition=Ready", "mmc/shop", "--timeout=110s")
+            logs = self.shop.kubectl("-n", namespace, "logs", "-l", "borealisdb.io/role=storage", "--tail=-1")
+            assert logs.count(f"built with a planted bug: {self.bug}") == members, "a member does not carry the bug"
+            spec, run, _columns = run_to_its_end(self.shop, name, text, namespace)
             try:
-                check_failed(self.shop, spec, run)
+                check_failed(self.shop, spec, run, namespace)
             except (AssertionError, KeyError) as error:
                 run.wrong = f"{type(error).__name__}: {error}; {run.status}"
             return run
         finally:
-            self.remove(cluster)
-
-    def wait_ready(self, cluster):
-        def ready():
-            status = self.shop.get("mmc", cluster, PLANTED).get("status", {})
-            return any(c["type"] == "Ready" and c["status"] == "True" for c in status.get("conditions", []))
-        wait_until(f"{cluster} is Ready", 180, ready)
-        pods = self.shop.get("pods", namespace=PLANTED,
-                             selector=f"borealisdb.io/cluster={cluster},borealisdb.io/role=storage")
-        for pod in pods:
-            log = self.shop.kubectl("-n", PLANTED, "logs", pod["metadata"]["name"])
-            assert f"built with a planted bug: {PLANT}" in log, f"{pod['metadata']['name']} does not carry the bug"
-        assert len(pods) == 6, pods
-
-    def remove(self, cluster):
-        self.shop.kubectl("-n", PLANTED, "delete", "mmc", cluster, "--wait=false")
-        selector = f"borealisdb.io/cluster={cluster}"
-        self.shop.kubectl("-n", PLANTED, "delete", "pods", "-l", selector, "--grace-period=0", "--force", "--wait=false")
-        wait_until(f"the pods of {cluster} are gone", 120,
-                   lambda: not self.shop.get("pods", namespace=PLANTED, selector=selector))
+            self.shop.kubectl("delete", "namespace", namespace, "--wait=false")
 
 
-def check_failed(shop, spec, run):
+def check_failed(shop, spec, run, namespace):
     assert run.status["phase"] == "Failed" and run.result["lost"] > 0, run.status["message"]
     assert re.search(rf"\blost is {run.result['lost']} \(allowed: 0\)", run.status["message"]), run.status["message"]
     assert run.result["acknowledged"] > run.result["lost"] > 0, "figures that cannot be"
-    check_faults(shop, spec, run.status, PLANTED)
+    check_faults(shop, spec, run.status, namespace)
