@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import hashlib
 import os
 import pathlib
@@ -17,6 +18,7 @@ from commands import ProviderError, read, run
 BUILT_IN = ("librocksdb-dev", "libasio-dev", "nlohmann-json3-dev", "libxxhash-dev", "tzdata")
 
 
+@functools.cache
 def package_of(library: str) -> str:
     # dpkg knows a file under only one of the names that the merged /usr gives it.
     real = os.path.realpath(library)
