@@ -371,6 +371,16 @@ spec:
                         items: {type: string, minLength: 1, maxLength: 65536}
                         description: Statements that run once, in one transaction, as the owner in that database. One statement an item.
               hibernate: {type: boolean, description: 'While true the cluster has no pods. Its volumes, Services and Secrets stay.'}
+              upgrade:
+                properties:
+                  drillRef:
+                    type: object
+                    description: A ChaosTest of this namespace. When spec.version is raised, a copy of it runs on this cluster, and the upgrade starts only if it passes.
+                    required: [name]
+                    properties:
+                      name: {type: string, minLength: 1, maxLength: 40}
+                  soakSeconds: {type: integer, default: 3600, minimum: 0, maximum: 2592000, description: How long all pods run a new version before its formats are switched on. Until then spec.version can be set back.}
+                type: object
               parameters:
                 type: object
                 properties:
@@ -564,10 +574,6 @@ spec:
                               maxItems: 64
                               items: {type: string, maxLength: 64}
               version: {type: string, maxLength: 40, pattern: '^[0-9]{1,4}[.][0-9]{1,4}([.][0-9]{1,4})?(-[a-z0-9.]+)?$', description: 'The release of Borealis, which selects the images. Default, the one recorded for the volumes; a new cluster gets the operator''s.'}
-              upgrade:
-                type: object
-                properties:
-                  soakSeconds: {type: integer, default: 3600, minimum: 0, maximum: 2592000, description: How long all pods run a new version before its formats are switched on. Until then spec.version can be set back.}
               maintenanceWindows:
                 type: array
                 maxItems: 14

@@ -4,49 +4,62 @@
 #include <cctype>
 
 #include "operator/api/fields.h"
+#include "operator/api/schema.h"
 
 namespace borealis::api {
 namespace {
 
+struct FaultKind {
+  const char* name;
+  FaultType type;
+  int default_duration_seconds = 0;
+  int default_delay_ms = 0;
+};
+
+constexpr FaultKind kFaultKinds[] = {
+    {"KillPod", FaultType::kKillPod},
+    {"Pause", FaultType::kPause, 10},
+    {"PartitionZone", FaultType::kPartitionZone, 10},
+    {"SlowLink", FaultType::kSlowLink, 10, 100},
+    {"SlowDisk", FaultType::kSlowDisk, 10, 100},
+    {"FailDisk", FaultType::kFailDisk, 10},
+    {"FullDisk", FaultType::kFullDisk, 10},
+    {"PowerLoss", FaultType::kPowerLoss},
+    {"DrainNode", FaultType::kDrainNode, 60},
+};
+
+// `json` has passed the schema, whose rules say which fields go with which type.
 Result<Fault> ParseFault(const Json& json, size_t index, double run_seconds) {
-  Status status;
+  const std::string path = "spec.faults[" + std::to_string(index) + "]";
+  const Json& target = json["target"];
+  const std::string type = json["type"];
+  const std::string role = target.value("role", "");
   Fault fault;
-  Fields fields(json, "spec.faults[" + std::to_string(index) + "]", &status);
-  std::string at = "0s", type, role;
-  fields.Text("at", &at);
-  const auto seconds = ParseDuration(at);
-  if (!seconds.ok())
-    fields.Refuse("at", seconds.status().message());
-  else
-    fault.at_seconds = *seconds;
-  if (fault.at_seconds >= run_seconds) fields.Refuse("at", "is after the workload's end");
-  fields.Text("type", &type);
-  if (type == "KillPod")
-    fault.type = FaultType::kKillPod;
-  else if (type == "Pause")
-    fault.type = FaultType::kPause;
-  else
-    fields.Refuse("type", "must be KillPod or Pause: other faults do not exist yet");
-  Fields target = fields.Child("target");
-  target.Text("role", &role);
-  if (role == "Writer")
-    fault.role = TargetRole::kWriter;
-  else if (role == "Storage")
-    fault.role = TargetRole::kStorage;
-  else if (role == "Leader")
-    fault.role = TargetRole::kLeader;
-  else
-    target.Refuse("role", "must be Writer, Storage or Leader");
-  target.Int("count", 1, 9, &fault.count);
-  if (fault.role == TargetRole::kLeader && fault.count != 1) {
-    target.Refuse("count", "must be 1: there is one leader");
+  ASSIGN_OR_RETURN(fault.at_seconds, ParseDuration(json["at"].get<std::string>()));
+  if (fault.at_seconds >= run_seconds) {
+    return InvalidArgument(path + ".at is after the workload's end");
   }
-  fields.Int("durationSeconds", 1, 600, &fault.duration_seconds);
-  if (!status.ok()) return status;
-  std::string lower = type + "-" + role;
-  std::transform(lower.begin(), lower.end(), lower.begin(),
+  for (const FaultKind& kind : kFaultKinds) {
+    if (type != kind.name) continue;
+    fault.type = kind.type;
+    fault.duration_seconds = json.value("durationSeconds", kind.default_duration_seconds);
+    fault.delay_ms = json.value("delayMs", kind.default_delay_ms);
+  }
+  if (role == "Writer") fault.role = TargetRole::kWriter;
+  if (role == "Storage") fault.role = TargetRole::kStorage;
+  if (role == "Leader") fault.role = TargetRole::kLeader;
+  fault.zone = target.value("zone", "");
+  fault.count = target["count"];
+  if (role.empty() && fault.zone.empty()) {
+    return InvalidArgument(path + ".target needs a role or a zone");
+  }
+  if (fault.role == TargetRole::kLeader && fault.count != 1) {
+    return InvalidArgument(path + ".target.count must be 1: there is one leader");
+  }
+  // The name is part of a flag, so it does not hold the zone's name.
+  fault.name = std::to_string(index) + "-" + type + (role.empty() ? "" : "-" + role);
+  std::transform(fault.name.begin(), fault.name.end(), fault.name.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  fault.name = std::to_string(index) + "-" + lower;
   return fault;
 }
 
@@ -54,38 +67,36 @@ Result<Fault> ParseFault(const Json& json, size_t index, double run_seconds) {
 
 Result<ChaosTest> ParseChaosTest(const Json& object) {
   ASSIGN_OR_RETURN(const Meta meta, ReadMeta(object));
+  if (meta.name.size() > 40) return InvalidArgument("metadata.name has more than 40 characters");
+  ASSIGN_OR_RETURN(const Json spec, ReadSpec("ChaosTest", object));
+  const Json& workload = spec["workload"];
+  const Json& criteria = spec["passCriteria"];
   ChaosTest test;
   test.name = meta.name;
   test.ns = meta.ns;
   test.uid = meta.uid;
   test.generation = meta.generation;
-  if (test.name.size() > 40) return InvalidArgument("metadata.name has more than 40 characters");
-  Status status;
-  const Json spec_json = object.contains("spec") ? object["spec"] : Json();
-  Fields spec(spec_json, "spec", &status);
-  spec.Child("clusterRef").Text("name", &test.cluster);
-  if (test.cluster.empty()) spec.Refuse("clusterRef.name", "is missing");
-  std::string type = "Bank";
-  Fields workload = spec.Child("workload");
-  workload.Text("type", &type);
-  if (type != "Bank") workload.Refuse("type", "must be Bank: others do not exist yet");
-  workload.Int("clients", 1, 256, &test.clients);
-  workload.Int("durationSeconds", 1, 86400, &test.duration_seconds);
-  workload.Int("accounts", 2, 1000000, &test.accounts);
-  Fields criteria = spec.Child("passCriteria");
-  criteria.Int("lostWrites", 0, 1 << 30, &test.lost_writes);
-  criteria.Int("anomalies", 0, 1 << 30, &test.anomalies);
-  criteria.Int("writeGapP99Ms", 1, 3600000, &test.write_gap_p99_ms);
-  criteria.Int("writeGapMaxMs", 1, 3600000, &test.write_gap_max_ms);
-  const Json faults = spec.Get("faults");
-  if (!faults.is_null() && (!faults.is_array() || faults.size() > 100)) {
-    spec.Refuse("faults", "must be a list of at most 100");
-  }
-  if (!status.ok()) return status;
-  for (size_t i = 0; i < faults.size(); ++i) {
-    ASSIGN_OR_RETURN(Fault fault, ParseFault(faults[i], i, test.duration_seconds));
+  test.cluster = spec["clusterRef"]["name"];
+  test.schedule = spec["schedule"];
+  test.suspend = spec["suspend"];
+  test.history_limit = spec["historyLimit"];
+  test.generated = object.contains(Json::json_pointer("/metadata/labels/borealisdb.io~1run-of"));
+  test.workload = workload["type"];
+  test.clients = workload["clients"];
+  test.duration_seconds = workload["durationSeconds"];
+  test.accounts = workload["accounts"];
+  test.resources = workload.value("resources", Json());
+  test.lost_writes = criteria["lostWrites"];
+  test.anomalies = criteria["anomalies"];
+  test.write_gap_p99_ms = criteria["writeGapP99Ms"];
+  test.write_gap_max_ms = criteria["writeGapMaxMs"];
+  for (const Json& json : spec["faults"]) {
+    ASSIGN_OR_RETURN(Fault fault, ParseFault(json, test.faults.size(), test.duration_seconds));
     test.faults.push_back(std::move(fault));
   }
+  // Faults are made, and listed in the status, in the order of their times.
+  std::stable_sort(test.faults.begin(), test.faults.end(),
+                   [](const Fault& a, const Fault& b) { return a.at_seconds < b.at_seconds; });
   return test;
 }
 

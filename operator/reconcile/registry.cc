@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "operator/reconcile/backup/backup.h"
+#include "operator/reconcile/chaostest/drill.h"
 #include "operator/reconcile/chaostest/reconciler.h"
 #include "operator/reconcile/cluster/feature.h"
 #include "operator/reconcile/cluster/reconciler.h"
@@ -14,19 +15,6 @@
 #include "operator/reconcile/upkeep/upkeep.h"
 
 namespace borealis::reconcile {
-namespace {
-
-Controller ChaosTestController(const Context& context) {
-  const auto tests = std::make_shared<ChaosTestReconciler>(context);
-  constexpr char kTestLabel[] = "borealisdb.io/chaos-test";
-  return {.name = "chaostest",
-          .kind = &kube::ChaosTests(),
-          .reconcile = std::bind_front(&ChaosTestReconciler::Reconcile, tests),
-          .watches = {{&kube::Jobs(), specs::kManagedSelector, kTestLabel},
-                      {&kube::Pods(), specs::kManagedSelector, kTestLabel}}};
-}
-
-}  // namespace
 
 std::vector<Controller> Controllers(const Context& context) {
   return {
@@ -42,7 +30,7 @@ const std::vector<Feature>& Features() {
   static const std::vector<Feature> features = {
       ReadersFeature(),       TlsFeature(),         SecretsFeature(),        ParametersFeature(),
       NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(),      ArchiveFeature(),
-      LevelFeature(),         CapacityFeature(),    ForceBootstrapFeature(),
+      LevelFeature(),         CapacityFeature(),    ForceBootstrapFeature(), DrillFeature(),
   };
   return features;
 }

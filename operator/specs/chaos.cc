@@ -3,13 +3,9 @@
 #include "operator/specs/internal.h"
 
 namespace borealis::specs {
+namespace {
 
-std::string ChaosJobName(const api::ChaosTest& test) {
-  return test.name + "-chaos";
-}
-
-Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const ChaosPlan& plan,
-              const Images& images) {
+std::vector<std::string> ChaosCommand(const api::ChaosTest& test, const ChaosPlan& plan) {
   std::string writers, faults;
   for (const std::string& writer : plan.writers) {
     writers +=
@@ -23,7 +19,7 @@ Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const Cha
   std::vector<std::string> command = {"/usr/bin/borealis-chaos",
                                       "--writers=" + writers,
                                       "--password-file=/etc/borealis/superuser/password",
-                                      "--workload=Bank",
+                                      "--workload=" + test.workload,
                                       "--clients=" + std::to_string(test.clients),
                                       "--accounts=" + std::to_string(test.accounts),
                                       "--duration=" + std::to_string(test.duration_seconds) + "s",
@@ -31,18 +27,61 @@ Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const Cha
                                       "--http-listen=" + Listen(kHttpPort),
                                       "--result-file=/dev/termination-log"};
   if (!faults.empty()) command.push_back("--faults=" + faults);
+  if (test.generated) command.emplace_back("--drop-tables");  // They would pile up.
+  return command;
+}
+
+// A ResourceQuota refuses a pod that leaves out what it counts. The writers were admitted, so the
+// workload names what they name.
+Json ChaosResources(const api::ChaosTest& test, const api::Cluster& cluster) {
+  if (!test.resources.is_null()) return test.resources;
+  Json resources = {{"requests", {{"cpu", "50m"}, {"memory", "64Mi"}}}};
+  const Json& limits = cluster.At("/writers/resources/limits");
+  if (limits.is_object()) resources["limits"] = limits;
+  return resources;
+}
+
+}  // namespace
+
+std::string ChaosJobName(const api::ChaosTest& test) {
+  return test.name + "-chaos";
+}
+
+Json ChaosRun(const Json& source, const std::string& name, const std::string& cluster,
+              const Json& owner_references) {
+  Json spec = source["spec"];
+  for (const char* field : {"schedule", "suspend", "historyLimit"}) spec.erase(field);
+  spec["clusterRef"]["name"] = cluster;
+  return {{"apiVersion", api::kApiVersion},
+          {"kind", "ChaosTest"},
+          {"metadata",
+           {{"name", name},
+            {"namespace", source["metadata"]["namespace"]},
+            {"labels", {{kRunOfLabel, source["metadata"]["name"]}}},
+            {"ownerReferences", owner_references}}},
+          {"spec", std::move(spec)}};
+}
+
+Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const ChaosPlan& plan,
+              const Images& images) {
   Json probe = HttpProbe("/readyz", 0, 1, 1);
   Json container = {{"name", "chaos"},
                     {"image", images.chaos},
                     {"imagePullPolicy", images.pull_policy},
-                    {"command", command},
+                    {"command", ChaosCommand(test, plan)},
+                    {"resources", ChaosResources(test, cluster)},
                     {"securityContext", ContainerSecurity()},
                     {"readinessProbe", std::move(probe)},
                     {"terminationMessagePolicy", "FallbackToLogsOnError"},
                     {"volumeMounts", Json::array({{{"name", "superuser"},
                                                    {"mountPath", "/etc/borealis/superuser"},
                                                    {"readOnly", true}}})}};
-  Json pod = EmptyPodSpec();
+  Json pod = EmptyPodSpec(plan.assigned_uids);
+  // It runs where writers may, and pulls its image as they do.
+  const Json& writer = cluster.At("/writers/podTemplate/spec");
+  for (const char* field : {"imagePullSecrets", "nodeSelector", "tolerations"}) {
+    if (writer.contains(field)) pod[field] = writer[field];
+  }
   pod["restartPolicy"] = "Never";
   pod["terminationGracePeriodSeconds"] = 2;
   pod["containers"] = Json::array({std::move(container)});
@@ -52,16 +91,17 @@ Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const Cha
                      {{"secretName", SecretName(cluster)},
                       {"items", Json::array({{{"key", "password"}, {"path", "password"}}})}}}}});
   Json metadata = Metadata(cluster, ChaosJobName(test), "chaos", false);
-  metadata["labels"]["borealisdb.io/chaos-test"] = test.name;
+  metadata["labels"][kChaosTestLabel] = test.name;
   metadata["ownerReferences"] = OwnerReferences("ChaosTest", test.name, test.uid);
-  const Json labels = metadata["labels"];
+  Json pod_metadata = {{"labels", metadata["labels"]}};
+  if (metadata.contains("annotations")) pod_metadata["annotations"] = metadata["annotations"];
   return {{"apiVersion", "batch/v1"},
           {"kind", "Job"},
           {"metadata", std::move(metadata)},
           {"spec",
            {{"backoffLimit", 0},
             {"activeDeadlineSeconds", test.duration_seconds + 300},
-            {"template", {{"metadata", {{"labels", labels}}}, {"spec", std::move(pod)}}}}}};
+            {"template", {{"metadata", std::move(pod_metadata)}, {"spec", std::move(pod)}}}}}};
 }
 
 }  // namespace borealis::specs

@@ -45,6 +45,13 @@ subjects:
 - apiGroups: [borealisdb.io]
   resources: [multimasterclusters]
   verbs: [patch]
+{{- /* The runs of a scheduled ChaosTest or of an upgrade's drill, and the fault DrainNode. */}}
+- apiGroups: [borealisdb.io]
+  resources: [chaostests]
+  verbs: [create, delete]
+- apiGroups: [""]
+  resources: [pods/eviction]
+  verbs: [create]
 - apiGroups: [""]
   resources: [pods, services]
   verbs: [get, list, watch, create, patch, delete]

@@ -22,6 +22,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
+  # The pod of `helm test` gives itself an owner, which on OpenShift takes the right to delete it.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: [borealis-operator-test]
+    verbs: [patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

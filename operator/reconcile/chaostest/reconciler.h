@@ -2,7 +2,7 @@
 // rights already, so the Job needs none) and judges the Job's report. docs/design/chaos.md.
 #pragma once
 
-#include "operator/reconcile/context.h"
+#include "operator/reconcile/controller.h"
 #include "operator/specs/chaos.h"
 
 namespace borealis::reconcile {
@@ -16,6 +16,8 @@ class ChaosTestReconciler {
  private:
   Context context_;
 };
+
+Controller ChaosTestController(const Context& context);
 
 // The verdict over a report: the phase ("Passed", "Failed", "Error") and why. Pure.
 struct Verdict {

@@ -23,15 +23,18 @@ spec:
         - {name: Lost, type: integer, jsonPath: .status.result.lost}
         - {name: Anomalies, type: integer, jsonPath: .status.result.anomalies}
         - {name: MaxGapMs, type: integer, jsonPath: .status.result.writeGapMaxMs}
+        - {name: Schedule, type: string, jsonPath: .spec.schedule, priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
           type: object
-          description: A fail-over test, a workload with its checks while faults are made. It runs once; its status holds the figures.
+          description: A failover test, a workload with its checks while faults are made. It runs once or on a schedule; its status holds the figures.
           required: [spec]
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40
               message: the test's name may have at most 40 characters, because its Job is named after it
+            - rule: self.spec.schedule == '' || self.metadata.name.size() <= 30
+              message: a test with a schedule may have a name of at most 30 characters, because its runs are named after it
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -40,7 +43,7 @@ spec:
               type: object
               required: [clusterRef]
               x-kubernetes-validations:
-                - rule: self == oldSelf
+                - rule: self == oldSelf || oldSelf.suspend || (self.schedule != '' && oldSelf.schedule != '')
                   message: a ChaosTest's spec cannot be changed; delete it and make another
               properties:
                 clusterRef:
@@ -48,6 +51,24 @@ spec:
                   required: [name]
                   properties:
                     name: {type: string, minLength: 1, maxLength: 40}
+                schedule:
+                  type: string
+                  default: ""
+                  maxLength: 200
+                  description: A cron schedule in UTC, such as "0 3 * * 0" or "@daily". Empty, the test runs once.
+                  x-kubernetes-validations:
+                    - rule: self == '' || self.matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|([-*?/,0-9A-Za-z]+ +){4}[-*?/,0-9A-Za-z]+)$')
+                      message: schedule needs five fields (minute, hour, day of month, month, day of week), or is @hourly, @daily, @weekly, @monthly or @yearly
+                suspend:
+                  type: boolean
+                  default: false
+                  description: Starts no run. A suspended test can still be the drill of an upgrade.
+                historyLimit:
+                  type: integer
+                  default: 5
+                  minimum: 1
+                  maximum: 100
+                  description: How many finished runs of a schedule are kept.
                 workload:
                   type: object
                   default: {}
@@ -55,10 +76,24 @@ spec:
                     type:
                       type: string
                       default: Bank
-                      enum: [Bank]
+                      enum: [Bank, Append, Counter, Queue]
                     clients: {type: integer, default: 16, minimum: 1, maximum: 256}
                     durationSeconds: {type: integer, default: 60, minimum: 5, maximum: 86400}
-                    accounts: {type: integer, default: 1000, minimum: 2, maximum: 1000000}
+                    accounts: {type: integer, default: 1000, minimum: 2, maximum: 1000000, description: The size of the workload Bank.}
+                    resources:
+                      type: object
+                      description: Of the workload's container. Default, requests of 50m and 64Mi, and the limits of the writers.
+                      properties:
+                        requests:
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+([.][0-9]+)?(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?$
+                        limits:
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+([.][0-9]+)?(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?$
                 faults:
                   type: array
                   default: []
@@ -67,8 +102,18 @@ spec:
                     type: object
                     required: [at, type, target]
                     x-kubernetes-validations:
-                      - rule: (self.type == 'Pause') == has(self.durationSeconds)
-                        message: durationSeconds belongs to a fault of type Pause, and Pause needs it
+                      - rule: has(self.durationSeconds) || !(self.type in ['Pause', 'PartitionZone', 'SlowLink', 'SlowDisk'])
+                        message: Pause, PartitionZone, SlowLink and SlowDisk need durationSeconds
+                      - rule: "!has(self.durationSeconds) || !(self.type in ['KillPod', 'PowerLoss'])"
+                        message: KillPod and PowerLoss take no durationSeconds
+                      - rule: "!has(self.delayMs) || self.type in ['SlowLink', 'SlowDisk']"
+                        message: only SlowLink and SlowDisk take delayMs
+                      - rule: has(self.target.role) || has(self.target.zone)
+                        message: target needs a role or a zone
+                      - rule: self.target.count == 1 || (has(self.target.role) && self.target.role != 'Leader' && !(self.type in ['PartitionZone', 'DrainNode']))
+                        message: target.count needs the role Writer or Storage, and does not go with PartitionZone or DrainNode
+                      - rule: "!has(self.target.role) || self.target.role != 'Writer' || !(self.type in ['SlowDisk', 'FailDisk', 'FullDisk'])"
+                        message: a writer stores nothing; aim disk faults at the role Storage or Leader
                     properties:
                       at:
                         type: string
@@ -77,14 +122,16 @@ spec:
                         description: From the moment at which the workload runs, e.g. 20s.
                       type:
                         type: string
-                        enum: [KillPod, Pause]
+                        enum: [KillPod, Pause, PartitionZone, SlowLink, SlowDisk, FailDisk, FullDisk, PowerLoss, DrainNode]
                       target:
                         type: object
-                        required: [role]
+                        description: Random pods of a role, or all pods of a zone. PartitionZone and DrainNode hit the zone or the node of the chosen pod.
                         properties:
                           role: {type: string, enum: [Writer, Storage, Leader]}
+                          zone: {type: string, minLength: 1, maxLength: 63}
                           count: {type: integer, default: 1, minimum: 1, maximum: 9}
-                      durationSeconds: {type: integer, minimum: 1, maximum: 600}
+                      durationSeconds: {type: integer, minimum: 1, maximum: 600, description: "How long the fault lasts. Default 10 for FailDisk and FullDisk. For DrainNode, how long evictions are tried; default 60."}
+                      delayMs: {type: integer, minimum: 1, maximum: 60000, description: "The delay of a slow link in each direction, or of each sync of a slow disk. Default 100."}
                 passCriteria:
                   type: object
                   default: {}
@@ -111,6 +158,20 @@ spec:
                       target: {type: string}
                       injectedAt: {type: string, format: date-time}
                       error: {type: string}
+                      evicting: {type: array, items: {type: string}, description: The uids of the pods that a drain has yet to evict.}
+                lastScheduleTime: {type: string, format: date-time}
+                nextScheduleTime: {type: string, format: date-time}
+                history:
+                  type: array
+                  description: The runs of a schedule, the newest first. Each is a ChaosTest of that name.
+                  items:
+                    type: object
+                    properties:
+                      name: {type: string}
+                      phase: {type: string}
+                      message: {type: string}
+                      startedAt: {type: string, format: date-time}
+                      finishedAt: {type: string, format: date-time}
                 result:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
