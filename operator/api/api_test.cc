@@ -84,8 +84,7 @@ TEST(ApiTest, FaultsAreReadAndChecked) {
   ASSERT_TRUE(fault.ok()) << fault.status().message();
   EXPECT_EQ(fault->faults[0].name, "0-pause-leader");
   EXPECT_EQ(fault->faults[0].at_seconds, 20);
-  EXPECT_FALSE(
-      parse({{"at", "20s"}, {"type", "Meteor"}, {"target", {{"role", "Leader"}}}}).ok());
+  EXPECT_FALSE(parse({{"at", "20s"}, {"type", "Meteor"}, {"target", {{"role", "Leader"}}}}).ok());
   EXPECT_FALSE(parse({{"at", "soon"}, {"type", "Pause"}, {"target", {{"role", "Leader"}}}}).ok());
 }
 

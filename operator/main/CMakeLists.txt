@@ -1,2 +1,2 @@
-borealis_program(borealis-operator SOURCES main.cc
-                 DEPS base config env obs tls kube nodes runtime specs reconcile)
+borealis_program(borealis-operator SOURCES main.cc check_writers.cc
+                 DEPS base config env obs sql_client tls kube nodes runtime specs reconcile)

@@ -16,6 +16,7 @@
 #include "common/tls/flags.h"
 #include "common/tls/program.h"
 #include "operator/kube/client.h"
+#include "operator/main/check_writers.h"
 #include "operator/reconcile/manager.h"
 #include "operator/runtime/leader.h"
 
@@ -29,7 +30,7 @@ constexpr std::chrono::seconds kElectCallMax{2};
 struct Flags {
   config::Param<std::string> ns, kubeconfig, http_listen, storage, writer, chaos, pull_policy,
       level, identity;
-  config::Param<bool> leader_election;
+  config::Param<bool> leader_election, check_writers;
   tls::Flags tls;
 };
 
@@ -55,6 +56,9 @@ Flags Register(config::Registry& r) {
           {.name = "identity", .description = "name in the Lease; empty: the host's name"}, ""),
       .leader_election = r.Bool(
           {.name = "leader-election", .description = "work only while holding the Lease"}, true),
+      .check_writers = r.Bool(
+          {.name = "check-writers", .description = "query every cluster's writers, and exit"},
+          false),
       .tls = tls::RegisterFlags(r)};
 }
 
@@ -278,6 +282,7 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "borealis-operator: %s\n", config.status().message().c_str());
     return 2;
   }
+  if (*flags.check_writers) return operator_main::CheckWriters(*config, *flags.ns);
   const auto credentials = tls::LoadFromFlags(flags.tls, tls::Purpose::kCluster);
   if (!credentials.ok()) {
     std::fprintf(stderr, "borealis-operator: %s\n", credentials.status().message().c_str());

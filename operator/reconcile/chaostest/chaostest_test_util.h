@@ -58,7 +58,8 @@ class RecordingNodes final : public nodes::Nodes {
   }
   Status Inject(const std::string& address, const nodes::Fault& fault) override {
     std::string call = "fault " + std::to_string(static_cast<int>(fault.type)) + " " + address +
-                       " " + std::to_string(fault.duration_ms) + " " + std::to_string(fault.delay_ms);
+                       " " + std::to_string(fault.duration_ms) + " " +
+                       std::to_string(fault.delay_ms);
     for (const std::string& peer : fault.peers) call += " " + peer;
     calls.push_back(call);
     return answer;
@@ -92,7 +93,10 @@ class ChaosTestTest : public ::testing::Test {
                     {{"metadata",
                       {{"name", name},
                        {"namespace", "ns"},
-                       {"labels", {{specs::kClusterLabel, "shop"}, {specs::kRoleLabel, role}, {specs::kZoneLabel, "zone-" + place}}}}},
+                       {"labels",
+                        {{specs::kClusterLabel, "shop"},
+                         {specs::kRoleLabel, role},
+                         {specs::kZoneLabel, "zone-" + place}}}}},
                      {"spec", {{"nodeName", "node-" + place}}},
                      {"status",
                       {{"podIP", "10.0.0." + std::to_string(address)},
@@ -118,7 +122,8 @@ class ChaosTestTest : public ::testing::Test {
                       {{"name", "t-chaos-x"},
                        {"namespace", "ns"},
                        {"labels", {{specs::kClusterLabel, "shop"}}},
-                       {"ownerReferences", specs::OwnerReferences("Job", "t-chaos", kube::Uid(Job()))}}},
+                       {"ownerReferences",
+                        specs::OwnerReferences("Job", "t-chaos", kube::Uid(Job()))}}},
                      {"status",
                       {{"conditions", Json::array({{{"type", "Ready"}, {"status", "True"}}})}}}})
             .ok());
@@ -128,12 +133,14 @@ class ChaosTestTest : public ::testing::Test {
                          {"anomalies", 0},        {"writeGapP99Ms", 1}, {"writeGapMaxMs", 1},
                          {"snapshots", snapshots}};
     const Json terminated = {{"exitCode", 0}, {"message", report.dump()}};
-    ASSERT_TRUE(api_.Patch(kube::Pods(), "ns", "t-chaos-x",
-                           {{"status",
-                             {{"containerStatuses",
-                               Json::array({{{"name", "chaos"}, {"state", {{"terminated", terminated}}}}})}}}},
-                           {})
-                    .ok());
+    ASSERT_TRUE(
+        api_.Patch(
+                kube::Pods(), "ns", "t-chaos-x",
+                {{"status",
+                  {{"containerStatuses",
+                    Json::array({{{"name", "chaos"}, {"state", {{"terminated", terminated}}}}})}}}},
+                {})
+            .ok());
     Run();
   }
   Next Run() { return reconciler_.Reconcile("ns", "t"); }

@@ -36,7 +36,8 @@ std::string RunDrill(Run& run) {
            "); delete that ChaosTest to repeat it, or remove spec.upgrade.drillRef";
   }
   if (drill.is_null()) {
-    const Json source = run.context.reader.Get(kube::ChaosTests(), cluster.ns, DrillName(run.object));
+    const Json source =
+        run.context.reader.Get(kube::ChaosTests(), cluster.ns, DrillName(run.object));
     if (source.is_null()) {
       return "spec.upgrade.drillRef names the ChaosTest " + DrillName(run.object) +
              ", which does not exist";

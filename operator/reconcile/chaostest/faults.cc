@@ -48,7 +48,8 @@ bool IsCandidate(const TestRun& run, const api::Fault& fault, const Json& pod) {
   if (fault.role == api::TargetRole::kWriter) return view.role() == "writer";
   if (fault.role == api::TargetRole::kStorage) return view.is_member();
   const std::string cluster = run.test.ns + "/" + run.test.cluster;
-  return view.is_member() && run.context.nodes.Get(cluster, kube::Name(pod)).member_role == "leader";
+  return view.is_member() &&
+         run.context.nodes.Get(cluster, kube::Name(pod)).member_role == "leader";
 }
 
 // Returns up to fault.count random pods of the role, or without a role all pods of the zone.
@@ -64,7 +65,8 @@ Pods ChoosePods(const TestRun& run, const api::Fault& fault) {
 
 // A partition or a drain hits all pods in the zone or on the node of the chosen one.
 Pods WidenTargets(const TestRun& run, const api::Fault& fault, Pods chosen) {
-  const bool widens = fault.type == FaultType::kPartitionZone || fault.type == FaultType::kDrainNode;
+  const bool widens =
+      fault.type == FaultType::kPartitionZone || fault.type == FaultType::kDrainNode;
   if (!widens || chosen.empty()) return chosen;
   const auto place = fault.type == FaultType::kDrainNode ? PodNode : PodZone;
   Pods pods = DatabasePods(run);
@@ -169,8 +171,9 @@ class FaultMaker {
   Status ImpairLinks(nodes::Fault::Type type) {
     Pods others = DatabasePods(run_);
     std::erase_if(others, [this](const Json& pod) {
-      return std::any_of(targets_.begin(), targets_.end(),
-                         [&pod](const Json& target) { return kube::Uid(target) == kube::Uid(pod); });
+      return std::any_of(targets_.begin(), targets_.end(), [&pod](const Json& target) {
+        return kube::Uid(target) == kube::Uid(pod);
+      });
     });
     if (others.empty()) return InvalidArgument("the cluster has no other pods, and so no links");
     RETURN_IF_ERROR(Inject(targets_, Request(type, others)));
@@ -203,7 +206,8 @@ void ContinueDrain(TestRun& run, const api::Fault& fault, Json& record) {
   record["evicting"] = left;
   record["error"] = refusal;
   if (left.empty()) record.erase("error");
-  const int64_t end = kube::ParseTime(kube::TextAt(record, {"injectedAt"})) + fault.duration_seconds;
+  const int64_t end =
+      kube::ParseTime(kube::TextAt(record, {"injectedAt"})) + fault.duration_seconds;
   if (left.empty() || run.context.now() >= end) record.erase("evicting");
 }
 
@@ -224,10 +228,11 @@ Status MakeAndRecord(TestRun& run, const api::Fault& fault, const Pods& chosen, 
   const Pods targets = WidenTargets(run, fault, chosen);
   std::string names;
   for (const Json& pod : targets) names += (names.empty() ? "" : ",") + kube::Name(pod);
-  records.push_back({{"name", fault.name},
-                     {"target", names},
-                     {"injectedAt", kube::FormatTime(run.context.now())},
-                     {"error", targets.empty() ? "no such pod was up" : "it is not known to be made"}});
+  records.push_back(
+      {{"name", fault.name},
+       {"target", names},
+       {"injectedAt", kube::FormatTime(run.context.now())},
+       {"error", targets.empty() ? "no such pod was up" : "it is not known to be made"}});
   Json& record = records.back();
   if (fault.type == FaultType::kDrainNode) {
     for (const Json& pod : targets) record["evicting"].push_back(kube::Uid(pod));

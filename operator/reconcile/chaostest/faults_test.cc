@@ -95,7 +95,8 @@ class ScheduleTest : public ChaosTestTest {
   std::string NewestRun() { return api_.Names(kube::ChaosTests()).back(); }
   void EndRun(const char* phase) {
     ASSERT_TRUE(
-        api_.Patch(kube::ChaosTests(), "ns", NewestRun(), {{"status", {{"phase", phase}}}}, {}).ok());
+        api_.Patch(kube::ChaosTests(), "ns", NewestRun(), {{"status", {{"phase", phase}}}}, {})
+            .ok());
     ASSERT_TRUE(Run().status.ok());
   }
   size_t Runs() { return api_.Names(kube::ChaosTests()).size() - 1; }
