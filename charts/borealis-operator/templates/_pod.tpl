@@ -1,7 +1,12 @@
-{{- /* Restricted Pod Security. No uid is named: the image runs as 65532, and OpenShift assigns one of its own. */ -}}
+{{- /* Restricted Pod Security. OpenShift assigns the user and the group, and refuses a pod that names others. */ -}}
 {{- define "borealis.podSecurity" -}}
 securityContext:
   runAsNonRoot: true
+  {{- if not (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  {{- end }}
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 

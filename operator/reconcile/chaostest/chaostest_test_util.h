@@ -80,7 +80,7 @@ class ChaosTestTest : public ::testing::Test {
                               {{"chaos", {{"enabled", chaos}}},
                                {"storage", {{"members", 3}, {"size", "1Gi"}}}}},
                              {"status", Json::parse(R"({"observedGeneration": 1, "conditions":
-                                 [{"type": "Ready", "status": "True", "observedGeneration": 1}]})")}})
+                                 [{"type": "Ready", "status": "True"}]})")}})
                     .ok());
     for (int n = 1; n <= 3; ++n) Pod("shop-m-" + std::to_string(n), "storage", n);
     Pod("shop-w-0", "writer", 4);
