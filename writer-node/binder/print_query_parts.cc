@@ -2,7 +2,9 @@
 // set-returning calls, and sub-selects.
 #include <algorithm>
 
+#include "common/sql/catalog_lookup.h"
 #include "common/sql/io.h"
+#include "common/sql/session_context.h"
 #include "writer-node/binder/print_query.h"
 
 namespace borealis::binder {
