@@ -85,8 +85,9 @@ Result<SqlSession> SqlSession::AsOperator(const Context& context, const api::Clu
   ASSIGN_OR_RETURN(SqlSession superuser, AsSuperuser(context, cluster, "postgres"));
   ASSIGN_OR_RETURN(const bool exists, superuser.HasRole(role));
   if (!exists) {
+    // DROP DATABASE ... WITH (FORCE) needs pg_signal_backend.
     // Another thread may have been faster; the next attempt finds the role.
-    const Status created = superuser.Run(specs::CreateRoleStatement(role) + " CREATEDB CREATEROLE");
+    const Status created = superuser.Run(specs::CreateRoleStatement(role) + " CREATEDB CREATEROLE IN ROLE pg_signal_backend");
     if (!created.ok()) return Unavailable(created.message());
   }
   RETURN_IF_ERROR(superuser.SetPassword(role, password));
