@@ -76,8 +76,8 @@ sql::SqlStatus CodeSession::CheckPassword(const catalog::RoleDescriptor& role,
 sql::SqlStatus CodeSession::CheckLogin(const catalog::CatalogSnapshot& catalog,
                                        const catalog::RoleDescriptor& role,
                                        const std::string& application) {
-  // Superusers can always log in, to repair a hook.
-  if (role.superuser ||
+  // Superusers can always log in, to repair a hook. The operator must not be locked out either.
+  if (role.superuser || role.name == "borealis_operator" ||
       catalog.ForDatabase(session_.database_oid_)->FindExtension("pg_tle") == nullptr)
     return {};
   const std::string peer = session_.connection_.peer_address();
