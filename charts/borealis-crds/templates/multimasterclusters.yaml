@@ -593,7 +593,7 @@ spec:
                     start: {type: string, pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', description: 'Time of day in UTC, such as 02:00.'}
                     durationMinutes: {type: integer, default: 180, minimum: 5, maximum: 1440}
             x-kubernetes-validations:
-            - {rule: self.deletionPolicy != 'Snapshot' || has(self.backup), message: deletionPolicy Snapshot needs spec.backup}
+            - {rule: '!has(self.deletionPolicy) || self.deletionPolicy != ''Snapshot'' || has(self.backup)', message: deletionPolicy Snapshot needs spec.backup}
             - {rule: (has(self.bootstrap) && has(self.bootstrap.restore)) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.restore)) && (has(self.bootstrap) && has(self.bootstrap.clone)) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.clone)), message: 'spec.bootstrap.restore and clone fill a new cluster, and cannot be added or removed later'}
             - {rule: '(has(self.bootstrap) && has(self.bootstrap.initdb) ? [self.bootstrap.initdb.database, self.bootstrap.initdb.owner] : [''app'', ''app'']) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.initdb) ? [oldSelf.bootstrap.initdb.database, oldSelf.bootstrap.initdb.owner] : [''app'', ''app''])', message: bootstrap.initdb.database and owner cannot be changed; create a Database for another one}
           status:

@@ -1,7 +1,7 @@
 properties:
   spec:
     x-kubernetes-validations:
-      - rule: self.deletionPolicy != 'Snapshot' || has(self.backup)
+      - rule: "!has(self.deletionPolicy) || self.deletionPolicy != 'Snapshot' || has(self.backup)"
         message: deletionPolicy Snapshot needs spec.backup
       - rule: "(has(self.bootstrap) && has(self.bootstrap.restore)) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.restore)) && (has(self.bootstrap) && has(self.bootstrap.clone)) == (has(oldSelf.bootstrap) && has(oldSelf.bootstrap.clone))"
         message: spec.bootstrap.restore and clone fill a new cluster, and cannot be added or removed later
