@@ -87,7 +87,8 @@ Result<SqlSession> SqlSession::AsOperator(const Context& context, const api::Clu
   if (!exists) {
     // DROP DATABASE ... WITH (FORCE) needs pg_signal_backend.
     // Another thread may have been faster; the next attempt finds the role.
-    const Status created = superuser.Run(specs::CreateRoleStatement(role) + " CREATEDB CREATEROLE IN ROLE pg_signal_backend");
+    const Status created = superuser.Run(specs::CreateRoleStatement(role) +
+                                         " CREATEDB CREATEROLE IN ROLE pg_signal_backend");
     if (!created.ok()) return Unavailable(created.message());
   }
   RETURN_IF_ERROR(superuser.SetPassword(role, password));
