@@ -24,6 +24,8 @@ constexpr int kReconnectMaxMs = 1000;
 // gRPC gives one attempt to connect, TLS handshake included, at least so long before it begins
 // anew.
 constexpr int kConnectTimeoutMs = 1000;
+// On a busy machine handshakes that are cut short and repeated only add to the load.
+constexpr int kTlsConnectTimeoutMs = 4000;
 
 gpr_timespec Deadline(env::Duration from_now) {
   return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
@@ -100,7 +102,8 @@ std::shared_ptr<AdminClient::Impl::Connection> AdminClient::Impl::Connect(
     Retire(connection);
     grpc::ChannelArguments args;
     args.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kReconnectMinMs);
-    args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kConnectTimeoutMs);
+    args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+                material == nullptr ? kConnectTimeoutMs : kTlsConnectTimeoutMs);
     args.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kReconnectMaxMs);
     args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
