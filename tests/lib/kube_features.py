@@ -40,7 +40,7 @@ def within(seconds: float, what: str, check: Callable[[], Any]) -> Any:
     return result
 
 
-def resource(kind: str, name: str, **spec: Any) -> dict[str, Any]:
+def resource(kind: str, name: str, /, **spec: Any) -> dict[str, Any]:
     return {"apiVersion": "borealisdb.io/v1alpha1", "kind": kind, "metadata": {"name": name},
             "spec": spec}
 
