@@ -90,9 +90,10 @@ void Arbiter::FailDeadlock(const Owner& owner, const std::vector<Session>& cycle
   Answer(owner, std::move(answer));
 }
 
-// The cycle exists only because of the order in a queue, so a waiter is moved ahead.
+// The cycle exists only because of the order in a queue, so a waiter is moved ahead: as in
+// PostgreSQL, the last one on the cycle that only a waiter blocks.
 void Arbiter::ReorderQueues(const std::vector<Session>& cycle) {
-  for (size_t i = 0; i < cycle.size(); ++i) {
+  for (size_t i = cycle.size(); i-- > 0;) {
     const auto it = requests_.lower_bound({cycle[i], 0});
     if (it == requests_.end() || it->first.session != cycle[i]) continue;
     const std::vector<Session> holders = BlockersOf(cycle[i], true);

@@ -24,7 +24,9 @@ Bytes EncodeNumber(uint64_t number);
 
 class Database final : public locks::LogView {
  public:
-  Database() : certifier_({.window_keys_max = 1 << 16, .bucket_bits = 4}) {}
+  Database() : certifier_({.window_keys_max = 1 << 16, .bucket_bits = 4}) {
+    certifier_.Certify({}, {});  // as in a real cluster, no snapshot is version 0
+  }
 
   uint64_t Read(ByteView key, Version snapshot) const;
   // Returns the commit's version, or none if it was rejected.

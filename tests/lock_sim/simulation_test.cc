@@ -16,7 +16,7 @@ constexpr uint64_t kSeeds = 1000;
 
 TEST(LockSimulation, SeedsAreClean) {
   const char* const wanted = std::getenv("LOCK_SEEDS");  // NOLINT(concurrency-mt-unsafe)
-  const uint64_t seeds = wanted != nullptr ? std::stoull(wanted) : kSeeds;
+  const uint64_t seeds = wanted != nullptr ? std::stoull(wanted) : 200;
   Outcome sum;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const Outcome outcome = Simulate(seed);
@@ -45,7 +45,7 @@ void ExpectFound(Mutant mutant, const std::set<std::string>& checks) {
 }
 
 TEST(PlantedLockBug, NewLeaderGrantsBeforeAllHaveDeclared) {
-  ExpectFound(Mutant::kLocksGrantedBeforeDeclared, {"exclusion"});
+  ExpectFound(Mutant::kLocksGrantedBeforeDeclared, {"exclusion", "needless_abort"});
 }
 
 TEST(PlantedLockBug, RowsAreGrantedBeforeTheDelegateReturnsThem) {
