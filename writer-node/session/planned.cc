@@ -12,6 +12,7 @@
 #include "writer-node/session/access/plan_privileges.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
+#include "writer-node/session/history/history_session.h"
 #include "writer-node/session/session.h"
 #include "writer-node/session/table_locks.h"
 
@@ -96,6 +97,12 @@ sql::SqlResult<planner::PlanRef> Session::PlanForDescribe(
     return param_types == nullptr ? PlanFor(query->get(), catalog, scope)
                                   : PlanWithTypes(query, *param_types, catalog, scope);
   };
+  HistorySession::FollowSetting(*this);
+  if (block_.txn() == nullptr && !settings_.Text(SettingId::kAsOf).empty()) {
+    SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr past,
+                         Hooks<HistorySession>().CatalogAtSetting(database_oid_));
+    return plan_for(past);
+  }
   // Nor is the newest one right for a transaction that goes on with its first snapshot.
   const bool keeps_snapshot = block_.txn() != nullptr && block_.txn()->snapshot() &&
                               block_.isolation() != txn::Isolation::kReadCommitted;

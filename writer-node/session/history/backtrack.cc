@@ -93,7 +93,7 @@ struct TableDifference {
 sql::SqlResult<sql::TableFunctionRowsPtr> HistorySession::Backtrack(
     std::span<const sql::Datum> tables, int64_t version) {
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog, context_.ExactCatalog());
-  SQL_ASSIGN_OR_RETURN(const Past past, OpenPast(version));
+  SQL_ASSIGN_OR_RETURN(const Past past, OpenPast(version, catalog->database().oid));
   std::vector<sql::Row> rows;
   Names parts;
   Names counts;

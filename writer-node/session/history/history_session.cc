@@ -102,16 +102,23 @@ sql::SqlResult<int64_t> HistorySession::VersionOf(sql::TypeOid type, const sql::
   return when.int_value();
 }
 
-sql::SqlResult<HistorySession::Past> HistorySession::OpenPast(int64_t version) {
+sql::SqlResult<HistorySession::Past> HistorySession::OpenPast(int64_t version,
+                                                              catalog::Oid database) {
   txn::TxnOptions options;
   options.quorum_wait = QuorumWait();
   Past past{context_.services().txns->Begin(options), nullptr};
   past.txn->ReadPast(
       [version] { return Result<Version>(Version(static_cast<uint64_t>(version))); });
-  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr today, context_.ExactCatalog());
   SQL_ASSIGN_OR_RETURN_BASE(past.catalog, context_.services().catalog->ForTxn(past.txn.get()));
-  past.catalog = past.catalog->ForDatabase(today->database().oid);
+  past.catalog = past.catalog->ForDatabase(database);
   return past;
+}
+
+sql::SqlResult<catalog::SnapshotPtr> HistorySession::CatalogAtSetting(catalog::Oid database) {
+  const sql::Datum setting = sql::Datum::String(context_.settings().Text(SettingId::kAsOf));
+  SQL_ASSIGN_OR_RETURN(const int64_t version, VersionOf(sql::oid::kText, setting));
+  SQL_ASSIGN_OR_RETURN(const Past past, OpenPast(version, database));
+  return past.catalog;
 }
 
 // A table that was dropped and created again is matched by name, and so are its columns.
@@ -147,7 +154,7 @@ sql::SqlResult<sql::TableFunctionRowsPtr> HistorySession::RowsAsOf(const sql::Ty
                           "the first argument of borealis.as_of must be a table's row type")
         .WithHint("Write borealis.as_of(NULL::my_table, ...).");
   }
-  SQL_ASSIGN_OR_RETURN(Past past, OpenPast(version));
+  SQL_ASSIGN_OR_RETURN(Past past, OpenPast(version, catalog->database().oid));
   SQL_ASSIGN_OR_RETURN(const PastTable then, FindPastTable(past, *today));
   std::string columns;
   for (const catalog::ColumnDescriptor* column : then.columns) {

@@ -19,6 +19,9 @@ class HistorySession final : public sql::HistoryAccess, public TransactionHooks 
   // so that a setting which is too old can be reset; the first read reports what is wrong.
   static void FollowSetting(StatementContext& context);
 
+  // Returns a database's catalog at borealis.as_of, which must be set. It needs no transaction.
+  sql::SqlResult<catalog::SnapshotPtr> CatalogAtSetting(catalog::Oid database);
+
   sql::SqlResult<int64_t> CurrentVersion() override;
   sql::SqlResult<int64_t> VersionOf(sql::TypeOid type, const sql::Datum& when) override;
   sql::SqlResult<sql::TableFunctionRowsPtr> RowsAsOf(const sql::Type& row_type,
@@ -39,7 +42,7 @@ class HistorySession final : public sql::HistoryAccess, public TransactionHooks 
     std::vector<const catalog::ColumnDescriptor*> columns;
   };
 
-  sql::SqlResult<Past> OpenPast(int64_t version);
+  sql::SqlResult<Past> OpenPast(int64_t version, catalog::Oid database);
   static sql::SqlResult<PastTable> FindPastTable(const Past& past,
                                                  const catalog::TableDescriptor& today);
   static std::string QualifiedName(const catalog::TableDescriptor& table);
