@@ -34,7 +34,7 @@ void CheckTargetKind(const catalog::TableDescriptor& table, ModifyKind kind, int
 void BindTargetRows(Binder& binder, const parser::ModifyStmt& statement,
                     const std::vector<parser::FromPtr>& from, const parser::Expr* where,
                     Scope* scope, BoundModify* out) {
-  if (out->table->is_view()) {
+  if (out->view == nullptr && out->table->is_view()) {
     out->from.push_back(ViewAsFrom(binder, out->table, out->alias));
     out->old_columns = out->from[0]->columns;
     binder.AddRowRelation(out->table, out->alias, out->old_columns, scope, true);

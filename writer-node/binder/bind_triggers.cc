@@ -90,6 +90,13 @@ sql::SqlStatus CheckTriggerCondition(const parser::Expr& when,
                  if (e.kind == sql::ExprKind::kParam)
                    Fail("42P02", "there is no parameter $" + std::to_string(e.slot + 1),
                         e.location);
+                 // The binder has made a constant of tableoid.
+                 if (e.kind == sql::ExprKind::kConst && e.type.oid == sql::oid::kOid &&
+                     e.value.kind() == sql::DatumKind::kInt && e.value.int_value() == table.oid &&
+                     (type & catalog::kTriggerBefore) != 0) {
+                   Fail("0A000", "BEFORE trigger's WHEN condition cannot reference system columns",
+                        e.location);
+                 }
                  if (e.kind == sql::ExprKind::kColumn) CheckConditionColumn(e, table, type);
                  return true;
                });

@@ -269,7 +269,7 @@ void ExprPrinter::PrintCall(const sql::Expr& call) {
   }
   for (size_t i = 0; i < given; ++i) {
     if (i > 0) out_ += ", ";
-    if ((call.all || (call.routine != nullptr && function.variadic)) && i + 1 == given)
+    if ((call.all || (call.routine != nullptr && function.variadic)) && i + 1 == call.args.size())
       out_ += "VARIADIC ";
     Print(*call.args[i]);
   }

@@ -109,12 +109,8 @@ void QueryPrinter::PrintCondition(const parser::SelectStmt& select) {
   scope_ = &scope;
   binder_.BindFromList(select.from, &scope, &query, &query.from);
   NameRelations(*select.from[0], *query.from[0]);
-  const ExprPtr condition = BindPart(*select.where, Clause::kWhere);
-  // Only sub-selects need to tell the table's columns from their own.
-  for (auto& [id, column] : columns_) {
-    if (!sql::HasSubplans(*condition)) column.relation.clear();
-  }
-  Print(*condition, false);
+  names_ = Names::kUnseen;
+  Print(*BindPart(*select.where, Clause::kWhere), false);
   scope_ = nullptr;
 }
 

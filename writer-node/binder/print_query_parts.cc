@@ -92,7 +92,9 @@ ExprPtr QueryPrinter::BindPart(const parser::Expr& expr, Clause clause) {
 void QueryPrinter::PrintColumn(const sql::Expr& column) {
   if (const auto found = columns_.find(column.slot); found != columns_.end()) {
     const ColumnName& name = found->second;
-    if (!name.relation.empty()) out_ += sql::QuoteIdentifier(name.relation) + ".";
+    // A policy names its table only inside sub-selects.
+    const bool in_policy = names_ == Names::kUnseen && scope_->parent == nullptr;
+    if (!name.relation.empty() && !in_policy) out_ += sql::QuoteIdentifier(name.relation) + ".";
     out_ += sql::QuoteIdentifier(name.name);
     return;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "common/sql/io.h"
@@ -162,6 +163,13 @@ QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view) {
     QueryPtr query = binder.BindSelect(static_cast<const parser::SelectStmt&>(*parsed[0].statement),
                                        nullptr, false);
     query->barrier = HasViewOption(view, "security_barrier");
+    // A function's row type may have gained columns since "*" was expanded.
+    const std::vector<std::string>& names = definition->output_names;
+    if (query->visible > names.size() && !query->distinct && query->op == parser::SetOp::kNone &&
+        std::ranges::equal(names, std::span(query->outputs).first(names.size()), {}, {},
+                           &OutputColumn::name)) {
+      query->visible = names.size();
+    }
     return query;
   } catch (BindFailure& failure) {
     failure.location = -1;  // it is an offset in the view's text

@@ -179,10 +179,14 @@ void Views(RowMaker& rows) {
     }
     const bool writable = !WritableColumns(rows, view).empty();
     rows.YesNo("is_updatable", writable).YesNo("is_insertable_into", writable);
-    for (const char* column :
-         {"is_trigger_updatable", "is_trigger_deletable", "is_trigger_insertable_into"}) {
-      rows.YesNo(column, false);
-    }
+    const auto has_trigger = [&](uint32_t event) {
+      return std::ranges::any_of(view.triggers, [event](const TriggerDescriptor& trigger) {
+        return (trigger.type & kTriggerInstead) != 0 && (trigger.type & event) != 0;
+      });
+    };
+    rows.YesNo("is_trigger_updatable", has_trigger(kTriggerOnUpdate));
+    rows.YesNo("is_trigger_deletable", has_trigger(kTriggerOnDelete));
+    rows.YesNo("is_trigger_insertable_into", has_trigger(kTriggerOnInsert));
   });
 }
 

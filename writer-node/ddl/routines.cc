@@ -140,20 +140,33 @@ SqlStatus DefineSignature(Context& c, const parser::CreateRoutineStmt& statement
   return {};
 }
 
+std::string SettingSpelling(const std::string& name) {
+  if (name == "timezone") return "TimeZone";
+  if (name == "datestyle") return "DateStyle";
+  return name == "intervalstyle" ? "IntervalStyle" : name;
+}
+
 // Checks that the arguments of a call determine a polymorphic result.
 SqlStatus CheckDetermined(const Context& c, const RoutineDescriptor& routine, Oid result) {
-  const auto compatible = [](Oid type) {
-    return type >= sql::oid::kAnyCompatible && type <= sql::oid::kAnyCompatibleNonArray;
+  const auto named = [](Oid type, std::string_view part) {
+    return sql::IsPolymorphic(type) &&
+           sql::FindType(type)->name.find(part) != std::string_view::npos;
   };
+  const auto compatible = [&](Oid type) { return named(type, "compatible"); };
+  // An element's type does not determine a range type.
   const auto same_family = [&](Oid input) {
-    return sql::IsPolymorphic(input) && compatible(input) == compatible(result);
+    return sql::IsPolymorphic(input) && compatible(input) == compatible(result) &&
+           (named(input, "range") || !named(result, "range"));
   };
   if (!sql::IsPolymorphic(result) || std::ranges::any_of(routine.InputTypes(), same_family))
     return {};
   return InvalidDefinition("cannot determine result data type")
       .WithDetail(
           "A result of type " + TypeWord(c, result) + " requires at least one input of type " +
-          (compatible(result)
+          (named(result, "range")
+               ? (compatible(result) ? "anycompatiblerange or anycompatiblemultirange."
+                                     : "anyrange or anymultirange.")
+           : compatible(result)
                ? "anycompatible, anycompatiblearray, anycompatiblenonarray, anycompatiblerange, or "
                  "anycompatiblemultirange."
                : "anyelement, anyarray, anynonarray, anyenum, anyrange, or anymultirange."));
@@ -300,15 +313,16 @@ SqlStatus ApplyRoutineOptions(Context& c, const parser::RoutineOptions& options,
   routine->cost = static_cast<float>(options.cost.value_or(routine->cost));
   routine->rows = static_cast<float>(options.rows.value_or(routine->rows));
   for (const std::unique_ptr<parser::SetStmt>& clause : options.settings) {
+    const std::string name = SettingSpelling(clause->name);
     std::erase_if(routine->settings, [&](const catalog::NamedValue& old) {
-      return clause->what == parser::SetKind::kResetAll || old.name == clause->name;
+      return clause->what == parser::SetKind::kResetAll || old.name == name;
     });
     if (clause->what == parser::SetKind::kResetAll || clause->what == parser::SetKind::kReset ||
         clause->what == parser::SetKind::kDefault)
       continue;
     SQL_ASSIGN_OR_RETURN(CodeServices* const services, ServicesOf(c));
     SQL_ASSIGN_OR_RETURN(std::string value, services->ValueOfSetClause(*clause));
-    routine->settings.push_back({clause->name, std::move(value)});
+    routine->settings.push_back({name, std::move(value)});
   }
   return {};
 }

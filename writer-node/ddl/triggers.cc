@@ -137,7 +137,7 @@ SqlStatus AlterPart(Context& c, const parser::AlterTablePartStmt& statement, Tab
   if (statement.new_name.empty())
     return DropObjects(c, {{kind, table->oid, found->oid}}, /*cascade=*/false);
   if (std::ranges::count(*parts, statement.new_name, &Part::name) > 0 &&
-      statement.new_name != statement.name) {
+      (statement.new_name != statement.name || !trigger)) {
     return {"42710", subject(statement.new_name, trigger ? " for relation " : " for table ") +
                          " already exists"};
   }

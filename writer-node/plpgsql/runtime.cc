@@ -14,6 +14,21 @@ namespace {
 // A session that calls more routines than this starts over. Most have a few dozen.
 constexpr size_t kInstancesMax = 2000;
 
+// Stands for suppress_redundant_updates_trigger(), the only built-in trigger function.
+SqlResult<Datum> SuppressRedundantUpdate(const executor::TriggerCall& call) {
+  if (call.old_row == nullptr || call.new_row == nullptr ||
+      (call.trigger.type & catalog::kTriggerBefore) == 0) {
+    return SqlStatus(
+        "39P01", "suppress_redundant_updates_trigger: must be called before update, for each row");
+  }
+  bool same = true;
+  for (size_t i = 0; i < call.new_row->size(); ++i) {
+    same &= !call.table->columns[i].generated_sql.empty() ||
+            sql::Identical((*call.old_row)[i], (*call.new_row)[i]);
+  }
+  return same ? Datum() : Datum::Record(nullptr, *call.new_row);
+}
+
 // Reads the rows of a store, which it may own.
 class StoredRows final : public sql::TableFunctionRows {
  public:
@@ -177,6 +192,7 @@ SqlResult<sql::TableFunctionRowsPtr> Runtime::TransitionRows(bool new_rows) {
 }
 
 SqlResult<Datum> Runtime::FireTrigger(const executor::TriggerCall& call) {
+  if (sql::FindFunction(call.trigger.function) != nullptr) return SuppressRedundantUpdate(call);
   Datum out;
   ++trigger_depth_;
   SqlStatus status = Invoke(call.trigger.function, {nullptr, {.trigger = &call}}, &out);

@@ -186,6 +186,11 @@ SqlStatus DumpExtensionTable(CallInfo& call, const Datum* a, size_t n, Datum* ou
   return ReturnText("", out);
 }
 
+// Serves the built-in trigger functions, which the code that fires triggers knows by name.
+SqlStatus OnlyAsTrigger(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  return {"39P01", std::string(call.function.name) + ": must be called as trigger"};
+}
+
 SqlStatus RowSecurityActive(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   SQL_CATALOG_OR_RETURN(catalog);
   return ReturnBool(
@@ -207,6 +212,7 @@ void AddCodeFunctions(RegistryBuilder* b) {
             DescribeRoutine<kFunctionDefault, NoSuchObject>);
   b->Stable("pg_get_triggerdef", {kOid, kBool}, kText, GetDefinition<DefinitionKind::kTrigger>)
       .defaults = 1;
+  b->Volatile("suppress_redundant_updates_trigger", {}, oid::kTrigger, OnlyAsTrigger);
   b->Stable("pg_trigger_depth", {}, kInt4, TriggerDepth);
   b->Stable("row_security_active", {kRegclass}, kBool, RowSecurityActive);
   b->Volatile("pg_extension_config_dump", {kRegclass, kText}, kVoid, DumpExtensionTable);
