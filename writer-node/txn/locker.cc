@@ -83,8 +83,13 @@ bool Locker::HoldsTable(TableId table, wire::LockKind kind) const {
          });
 }
 
-void Locker::NoteTable(TableId table, wire::LockKind kind, IndexId rows, Savepoint position) {
-  tables_[table].locks.push_back({table, kind, rows, client_->leader_version()});
+void Locker::NoteTable(TableId table, wire::LockKind kind, IndexId rows, Savepoint position,
+                       Version known) {
+  // A weak lock may be granted without a word from the leader, whose last version can be older than
+  // the table's last DDL. Below the certifier's floor that DDL would then look concurrent.
+  const Version leader = client_->leader_version();
+  const Version granted = wire::IsWeakLock(kind) ? std::max(leader, known) : leader;
+  tables_[table].locks.push_back({table, kind, rows, granted});
   taken_.push_back({{wire::TableLockKey(table), kind}, position});
 }
 

@@ -42,7 +42,9 @@ class Locker {
 
   // ---- tables
   bool HoldsTable(TableId table, wire::LockKind kind) const;
-  void NoteTable(TableId table, wire::LockKind kind, IndexId rows, Savepoint position);
+  // `known` is a version that the writer has seen committed.
+  void NoteTable(TableId table, wire::LockKind kind, IndexId rows, Savepoint position,
+                 Version known);
   // Returns whether it holds a mode that DML does not take, on that table or on any.
   bool HoldsDdlLock(TableId table) const;
   bool HoldsDdlLock() const;

@@ -98,7 +98,8 @@ Status Txn::LockTable(TableId table, LockKind mode, WaitPolicy policy, IndexId r
     return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
                 "could not obtain lock on relation");
   }
-  locker_->NoteTable(table, mode, rows, buffer_->position());
+  locker_->NoteTable(table, mode, rows, buffer_->position(),
+                     std::max(manager_->storage_->local_version(), options_.min_version));
   OnUndo([] {});  // so that a savepoint that is set next comes after the lock
   return Status::Ok();
 }
