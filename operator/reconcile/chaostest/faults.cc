@@ -261,6 +261,8 @@ Status MakeFaults(TestRun& run, env::Duration* again) {
   if (!records.is_array()) records = Json::array();
   while (records.size() < run.test.faults.size()) {
     const api::Fault& fault = run.test.faults[records.size()];
+    // A fault without load would show nothing. The verdict counts a missing fault as an error.
+    if (run.context.now() >= started + run.test.duration_seconds) break;
     const double wait = static_cast<double>(started - run.context.now()) + fault.at_seconds;
     const Pods chosen = wait > 0 ? Pods() : ChoosePods(run, fault);
     if (chosen.size() < static_cast<size_t>(fault.count) && wait > -kTargetWaitSeconds) {

@@ -49,6 +49,15 @@ TEST_F(FaultsTest, AnUnknownZoneIsAnError) {
   EXPECT_THAT(Text("message"), HasSubstr("no such pod was up"));
 }
 
+TEST_F(FaultsTest, NoFaultIsMadeAfterTheLoadHasEnded) {
+  Make(R"({"type": "PowerLoss", "target": {"zone": "zone-4"}})");
+  world_.clock().Advance(std::chrono::seconds(60));
+  Run();
+  EXPECT_FALSE(Status().contains("faults"));
+  EndJob();
+  EXPECT_THAT(Text("message"), HasSubstr("not every fault was made"));
+}
+
 TEST_F(FaultsTest, ADrainWaitsForTheBudgetAndSparesReplacements) {
   api_.Refuse(kube::testing::Evictions(), ResourceExhausted("the budget"));
   Make(R"({"type": "DrainNode", "target": {"role": "Leader"}})");
