@@ -53,7 +53,9 @@ TEST_F(HorizonTest, WaitsForWhomItHasNotHeardOf) {
 TEST_F(HorizonTest, NeverAboveWhatIsCertifiedAndNeverBack) {
   Promise(1, 500, 0);
   EXPECT_EQ(Decide(Live({1}), 100, 10, 1), "propose 100");
-  Promise(1, 90, 1);  // late by another connection
+  Promise(1, 90, 1);  // lowered, or late by another connection
+  EXPECT_EQ(Decide(Live({1}), 600, 100, 1), "");
+  Promise(1, 500, 1);
   EXPECT_EQ(Decide(Live({1}), 600, 100, 1), "propose 500");
   EXPECT_EQ(Decide(Live({}), 600, 100, 1), "") << "nobody is there who could have promised";
 }
