@@ -279,6 +279,9 @@ sql::SqlStatus Session::StartPlanned(Portal* portal, bool auto_commit) {
   if (portal->started) return {};
   SQL_RETURN_IF_ERROR(block_.CheckUsable());
   SQL_RETURN_IF_ERROR(CancelStatus());
+  if (settings_.Text(SettingId::kAsOf) != block_.as_of()) {
+    return {"0A000", "a routine cannot change borealis.as_of, or commit while it is set"};
+  }
   SQL_RETURN_IF_ERROR(KeepStreamingPortals(portal));
   txn::Txn* txn = block_.txn();
   SetLockTimeouts(settings_, txn);
