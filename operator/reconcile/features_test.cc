@@ -1,7 +1,9 @@
 // Tests TLS, Secrets, policies, parameters, readers, autoscaling and finalizers on the fake API.
+#include "common/pki/issue.h"
 #include "operator/reconcile/cluster/cluster_test_util.h"
 #include "operator/reconcile/database/controllers.h"
 #include "operator/reconcile/parameters/parameters.h"
+#include "operator/reconcile/pod_view.h"
 #include "operator/reconcile/secrets/store.h"
 #include "operator/reconcile/security/security.h"
 #include "operator/specs/tls.h"
@@ -66,6 +68,26 @@ TEST_F(FeaturesTest, AMissingAuthorityLeavesARunningClusterAlone) {
   EXPECT_EQ(Waiting(), "certificates: the Secret mine does not exist");
   EXPECT_EQ(api_.Names(kube::Pods()).size(), 4U);
   EXPECT_EQ(Object(kube::Pods(), "shop-w-0"), before);
+}
+
+TEST_F(FeaturesTest, CertManagersCertificateIsShownOnceItExistsAndOutlastsItsSecret) {
+  Spec({{"tls", {{"mode", "Preferred"}, {"issuerRef", {{"name", "company"}}}}}});
+  World();
+  Settle();
+  const Json request = Object(CertManagerCertificates(), "shop-server-tls")["spec"];
+  EXPECT_EQ(request["issuerRef"]["name"], "company");
+  EXPECT_EQ(request["dnsNames"][0], "shop.ns.svc");
+  EXPECT_TRUE(HasPod("shop-w-0")) << "the cluster starts with a certificate of its own CA";
+
+  const auto shown = [this] { return DataOf(Object(kube::Secrets(), "shop-tls")).at("clients.crt"); };
+  const pki::KeyPair issued = *pki::MakeAuthority(ClusterId(), pki::ValidFor(world_.clock().Wall(), 90));
+  Put(kube::Secrets(), "shop-server-tls",
+      {{"stringData", {{"tls.crt", issued.certificate_pem}, {"tls.key", issued.key_pem}}}});
+  Settle(1);
+  EXPECT_EQ(shown(), issued.certificate_pem);
+  ASSERT_TRUE(api_.Delete(kube::Secrets(), "ns", "shop-server-tls", {}).ok());
+  Settle(2);
+  EXPECT_EQ(shown(), issued.certificate_pem);
 }
 
 TEST_F(FeaturesTest, PoliciesFollowTheSpec) {
