@@ -79,8 +79,11 @@ TEST_F(FeaturesTest, CertManagersCertificateIsShownOnceItExistsAndOutlastsItsSec
   EXPECT_EQ(request["dnsNames"][0], "shop.ns.svc");
   EXPECT_TRUE(HasPod("shop-w-0")) << "the cluster starts with a certificate of its own CA";
 
-  const auto shown = [this] { return DataOf(Object(kube::Secrets(), "shop-tls")).at("clients.crt"); };
-  const pki::KeyPair issued = *pki::MakeAuthority(ClusterId(), pki::ValidFor(world_.clock().Wall(), 90));
+  const auto shown = [this] {
+    return DataOf(Object(kube::Secrets(), "shop-tls")).at("clients.crt");
+  };
+  const pki::KeyPair issued =
+      *pki::MakeAuthority(ClusterId(), pki::ValidFor(world_.clock().Wall(), 90));
   Put(kube::Secrets(), "shop-server-tls",
       {{"stringData", {{"tls.crt", issued.certificate_pem}, {"tls.key", issued.key_pem}}}});
   Settle(1);
