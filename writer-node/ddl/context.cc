@@ -6,6 +6,7 @@
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/parser/parser.h"
+#include "writer-node/catalog/lock_for_change.h"
 
 namespace borealis::ddl {
 
@@ -188,16 +189,8 @@ SqlStatus Context::Lock(const SequenceDescriptor& sequence) {
 
 SqlStatus Context::LockRelation(TableId id, IndexId rows) {
   if (!lock_mode_ || !txn()->waits()) return {};
-  SQL_ASSIGN_OR_RETURN(const Version version, Translate(txn()->EnsureSnapshot()));
-  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr before, Translate(host_.catalog()->At(version)));
-  // Nobody else can see what this transaction has created.
-  const catalog::SnapshotPtr committed = before->ForDatabase(database());
-  if (committed->FindTable(id) == nullptr && committed->FindSequence(id) == nullptr) return {};
-  SQL_RETURN_IF_ERROR(Translate(txn()->LockTable(id, *lock_mode_, txn::WaitPolicy::kWait, rows)));
-  if (!txn()->AdvanceSnapshot()) return {};
-  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr now,
-                       Translate(host_.catalog()->At(txn()->snapshot())));
-  return now == before ? SqlStatus() : Translate(txn()->StaleStatement());
+  if (discards_data_) txn()->CertifyReadsOf(id);
+  return Translate(catalog::LockForChange(host_.catalog(), txn(), id, *lock_mode_, rows));
 }
 
 SqlResult<TableDescriptor> Context::Edit(TableId table) {

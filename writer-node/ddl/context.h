@@ -120,6 +120,8 @@ class Context {
   SqlStatus RequireUserTable(const TableDescriptor& table) const;
   // Sets the mode of Lock(), which is ACCESS EXCLUSIVE at first. None: it takes no lock.
   void set_lock_mode(std::optional<wire::LockKind> mode) { lock_mode_ = mode; }
+  // Makes Lock() certify what the transaction has read of the table before it had the lock.
+  void set_discards_data(bool discards) { discards_data_ = discards; }
   // Locks a table that is about to change, if the transaction waits for locks. Fails with
   // kStaleStatement if the catalog changed meanwhile: the statement must then run again.
   SqlStatus Lock(const TableDescriptor& table);
@@ -162,6 +164,7 @@ class Context {
   std::optional<SchemaDescriptor> entered_;
   bool certifies_scans_ = true;
   std::optional<wire::LockKind> lock_mode_ = wire::LockKind::kAccessExclusive;
+  bool discards_data_ = false;
 };
 
 }  // namespace borealis::ddl

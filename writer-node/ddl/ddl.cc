@@ -129,6 +129,7 @@ std::string CommandTag(const Statement& statement) {
 SqlStatus Execute(Host& host, const Statement& statement, std::string_view text, std::string* tag) {
   Context c(host, text);
   c.set_lock_mode(LockModeOf(statement));
+  c.set_discards_data(DiscardsData(statement));
   SQL_RETURN_IF_ERROR(c.Refresh());
   return Dispatch(c, statement, tag);
 }

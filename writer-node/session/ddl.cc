@@ -1,5 +1,6 @@
 #include "writer-node/session/ddl.h"
 
+#include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/session/ddl_host.h"
 #include "writer-node/session/session.h"
 #include "writer-node/session/table_locks.h"
@@ -14,14 +15,10 @@ sql::SqlStatus ExecuteDdl(StatementContext& context, const parser::Statement& st
   SetLockTimeouts(context.settings(), txn);
   DdlHost& host = context.Hooks<DdlHost>();
   sql::SqlStatus status;
-  // Each turn ends with one more table locked, so there is a last one.
   for (bool again = false;; again = true) {
     host.BeginTurn(again);
     status = ddl::Execute(host, statement, text, tag);
-    if (status.ok() || !txn->waits() || txn->failure() != txn::FailureKind::kStaleStatement ||
-        txn->conflict().has_value()) {
-      break;
-    }
+    if (status.ok() || !catalog::CatalogChangedDuringLock(*txn)) break;
     txn->RestartStatementAt(savepoint);
   }
   host.BeginTurn(false);

@@ -12,6 +12,7 @@
 // Reads stay, as what they returned may have steered the application.
 #include <algorithm>
 
+#include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
 
 namespace borealis::txn {
@@ -63,6 +64,13 @@ std::vector<TableId> Txn::AlteredTables() const {
 
 void Txn::CertifyReadsOfAlteredTables() {
   std::vector<TableId> tables = AlteredTables();
+  // In read committed, DDL reads after it has its lock, and the log checks that. Earlier reads count
+  // only for DDL that discards data, which asks for it by CertifyReadsOf.
+  if (waits() && options_.isolation == Isolation::kReadCommitted) {
+    std::erase_if(tables, [this](TableId table) {
+      return locker_->HoldsTable(table, wire::LockKind::kTableShare);
+    });
+  }
   tables.insert(tables.end(), certified_tables_.begin(), certified_tables_.end());
   for (const TableId table : tables) {
     const Bytes first = wire::MakeKeyPrefix(wire::Keyspace::kUser, table, IndexId(0));

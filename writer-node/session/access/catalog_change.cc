@@ -4,6 +4,7 @@
 
 #include "writer-node/binder/routines.h"
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/catalog/lock_for_change.h"
 
 namespace borealis::session {
 namespace {
@@ -218,7 +219,7 @@ SqlStatus CatalogChange::Stored(const Status& status) {
 SqlStatus CatalogChange::Put(CatalogObject& object) {
   txn::Txn* txn = context_.txn();
   if (const auto* table = object.As<catalog::TableDescriptor>(); table != nullptr && txn->waits()) {
-    const Status locked = txn->LockTable(table->id, wire::LockKind::kShareUpdateExclusive);
+    const Status locked = catalog::LockForChange(context_.services().catalog, txn, table->id, wire::LockKind::kShareUpdateExclusive, IndexId());
     SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *txn, snapshot_.get()));
   }
   return Stored(std::visit([this](auto& d) { return ddl_.Put(&d); }, object.descriptor));

@@ -1,6 +1,8 @@
 #include "writer-node/session/access/statements.h"
 
 #include "writer-node/session/access/catalog_change.h"
+#include "writer-node/catalog/lock_for_change.h"
+#include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
 namespace {
@@ -71,8 +73,16 @@ std::string_view AccessStatementTag(const parser::Statement& statement) {
 sql::SqlStatus ExecuteAccessStatement(StatementContext& context,
                                       const parser::Statement& statement) {
   SQL_ASSIGN_OR_RETURN(catalog::SnapshotPtr snapshot, context.BeginCatalogChange());
-  CatalogChange change(context, std::move(snapshot));
-  return FindAccessStatement(statement.kind)->execute(change, statement);
+  txn::Txn* txn = context.txn();
+  SetLockTimeouts(context.settings(), txn);
+  const txn::Savepoint savepoint = txn->SetSavepoint();
+  for (;;) {
+    CatalogChange change(context, std::move(snapshot));
+    sql::SqlStatus status = FindAccessStatement(statement.kind)->execute(change, statement);
+    if (status.ok() || !catalog::CatalogChangedDuringLock(*txn)) return status;
+    txn->RestartStatementAt(savepoint);
+    SQL_ASSIGN_OR_RETURN(snapshot, context.ExactCatalog());
+  }
 }
 
 }  // namespace borealis::session
