@@ -4,9 +4,9 @@
 
 #include "common/sql/io.h"
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/parser/parser.h"
-#include "writer-node/catalog/lock_for_change.h"
 
 namespace borealis::ddl {
 

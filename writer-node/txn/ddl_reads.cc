@@ -64,8 +64,8 @@ std::vector<TableId> Txn::AlteredTables() const {
 
 void Txn::CertifyReadsOfAlteredTables() {
   std::vector<TableId> tables = AlteredTables();
-  // In read committed, DDL reads after it has its lock, and the log checks that. Earlier reads count
-  // only for DDL that discards data, which asks for it by CertifyReadsOf.
+  // In read committed, DDL reads after it has its lock, and the log checks that. Earlier reads
+  // count only for DDL that discards data, which asks for it by CertifyReadsOf.
   if (waits() && options_.isolation == Isolation::kReadCommitted) {
     std::erase_if(tables, [this](TableId table) {
       return locker_->HoldsTable(table, wire::LockKind::kTableShare);

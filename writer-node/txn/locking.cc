@@ -35,6 +35,20 @@ bool HasRead(const ReadSet& reads, const Bytes& key) {
   return after != reads.ranges().begin() && key < std::prev(after)->second.end;
 }
 
+// In read committed a function has a newer snapshot than the statement that calls it. If it locks a
+// row first, the grant says nothing of the changes between the two snapshots.
+Result<bool> ChangedBeforeItsLock(const WriteBuffer& buffer, buffer_pool::Reader* reader,
+                                  ByteView key, Version snapshot) {
+  const KeyAccess access = buffer.Find(key);
+  const uint64_t locked_at =
+      std::min({access.base_of(AccessKind::kShare), access.base_of(AccessKind::kNoKeyUpdate),
+                access.base_of(AccessKind::kUpdate)});
+  if (locked_at <= snapshot.value() || locked_at >= KeyAccess::kPendingBase) return false;
+  ASSIGN_OR_RETURN(const auto before, reader->Get(snapshot, key));
+  ASSIGN_OR_RETURN(const auto after, reader->Get(Version(locked_at), key));
+  return before != after;
+}
+
 }  // namespace
 
 Locker* Txn::locker() {
@@ -198,6 +212,11 @@ Result<bool> Txn::LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy po
   } else if (needed) {
     ASSIGN_OR_RETURN(const bool locked, TryLock({Bytes(key), kind}, policy));
     if (!locked) return false;
+  }
+  if (!needed && scopes_.open > 0 && has_snapshot_ && snapshot_ < LockVersion()) {
+    ASSIGN_OR_RETURN(const bool changed,
+                     ChangedBeforeItsLock(*buffer_, manager_->reader_, key, snapshot_));
+    if (changed) scopes_.changed.try_emplace(scopes_.newest, ConflictOn({Bytes(key), kind}));
   }
   if (needed || !HasAccess(key, mode)) AddAccess(key, mode, 0);
   if (locker_->queue_is_full()) RETURN_IF_ERROR(AwaitLocks());

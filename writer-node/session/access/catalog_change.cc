@@ -219,7 +219,8 @@ SqlStatus CatalogChange::Stored(const Status& status) {
 SqlStatus CatalogChange::Put(CatalogObject& object) {
   txn::Txn* txn = context_.txn();
   if (const auto* table = object.As<catalog::TableDescriptor>(); table != nullptr && txn->waits()) {
-    const Status locked = catalog::LockForChange(context_.services().catalog, txn, table->id, wire::LockKind::kShareUpdateExclusive, IndexId());
+    const Status locked = catalog::LockForChange(context_.services().catalog, txn, table->id,
+                                                 wire::LockKind::kShareUpdateExclusive, IndexId());
     SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *txn, snapshot_.get()));
   }
   return Stored(std::visit([this](auto& d) { return ddl_.Put(&d); }, object.descriptor));

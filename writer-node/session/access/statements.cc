@@ -1,7 +1,7 @@
 #include "writer-node/session/access/statements.h"
 
-#include "writer-node/session/access/catalog_change.h"
 #include "writer-node/catalog/lock_for_change.h"
+#include "writer-node/session/access/catalog_change.h"
 #include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
