@@ -9,7 +9,7 @@ namespace {
 
 // Equal on all members.
 constexpr size_t kEntryBytes = 6;
-constexpr size_t kBlockEntries = 256;
+constexpr size_t kKeysPerBlock = 256;
 constexpr size_t kBlockOverheadBytes = 160;
 constexpr uint64_t kEntryModes = (1 << kModes) - 1;
 
@@ -34,7 +34,7 @@ bool KeyBlocks::Add(ByteView key, const KeySet::Key& added) {
     const Block& last = blocks_.back();
     const size_t count = last.entries.size() / kEntryBytes;
     joins = InSameIndex(key, last.first) &&
-            (coarse_ || (count < kBlockEntries && added.access_index == last.access_index + count));
+            (coarse_ || (count < kKeysPerBlock && added.access_index == last.access_index + count));
     // A key that is added twice must not lie in two blocks.
     if (joins ? key < last.last : key <= last.last) return false;
   }
