@@ -71,6 +71,14 @@ class SequenceScanOp final : public Operator {
     if (sequence == nullptr) {
       return SqlStatus("42P01", "relation \"" + node_.sequence->name + "\" does not exist");
     }
+    // The session knows of values that a calling statement has drawn ahead. It refuses a role that
+    // reads the sequence through a view.
+    if (state_->context.session != nullptr) {
+      if (const auto own = state_->context.session->SequenceState(sequence->oid); own.ok()) {
+        *row = {Datum::Int(own->first), Datum::Int(0), Datum::Bool(own->second)};
+        return true;
+      }
+    }
     const auto position = state_->context.catalog->ReadSequence(&state_->txn(), *sequence);
     if (!position.ok()) return state_->TxnError(position.status());
     *row = {Datum::Int(position->last_value), Datum::Int(0), Datum::Bool(position->is_called)};

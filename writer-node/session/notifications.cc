@@ -86,7 +86,7 @@ sql::SqlStatus Notifications::Publish() {
   txn::Txn* txn = context_.txn();
   // A transaction that has only read may notify, and its commit cannot fail. It stays that way.
   std::unique_ptr<txn::Txn> separate;
-  if (!txn->needs_certification()) {
+  if (txn->options().read_only || !txn->needs_certification()) {
     txn::TxnOptions options;
     options.quorum_wait = txn->options().quorum_wait;
     separate = context_.services().txns->Begin(options);
@@ -138,6 +138,8 @@ void Notifications::KeepSubscriptions(std::set<std::string> wanted) {
   for (const std::string& channel : subscribed_) {
     if (!wanted.contains(channel)) hub_->Unsubscribe(database_, channel, &queue_);
   }
+  // A deferred trigger may have run LISTEN after BeforeCommit().
+  for (const std::string& channel : wanted) hub_->Subscribe(database_, channel, &queue_);
   subscribed_ = std::move(wanted);
   std::erase_if(queue_.waiting,
                 [this](const auto& n) { return !subscribed_.contains(n->channel); });
