@@ -42,8 +42,8 @@ struct ExportedSnapshot {
   }
 };
 
-// Owned by the session manager. Calls that return a Result or Status block the fiber, and fail with
-// kUnavailable if no member can be reached.
+// Owned by the session manager. Calls that return a Result or Status block the fiber, and leave out
+// the writers that cannot be reached.
 class ClusterView {
  public:
   // Borrows both. Without `peers`, this writer is the only one.

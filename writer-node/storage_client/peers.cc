@@ -8,7 +8,19 @@ namespace {
 
 // A member waits two seconds for the other writers.
 constexpr env::Duration kRelayTimeout = std::chrono::seconds(3);
-constexpr int kRelayAttemptsMax = 3;
+constexpr int kRelayAttemptsMax = 2;
+
+// The leader comes first, because every writer that can do any work is connected to it. Of the
+// others, the one that answered last is the least likely to hang.
+MemberId ChooseRelay(const Members& members, MemberId failed) {
+  if (members.leader() && members.leader() != failed) return members.leader();
+  MemberId best;
+  for (const MemberId id : members.by_distance()) {
+    if (id == failed || !members.up(id)) continue;
+    if (!best || members.last_answer(id) > members.last_answer(best)) best = id;
+  }
+  return best;
+}
 
 }  // namespace
 
@@ -38,8 +50,7 @@ void Peers::OnRequest(MemberId from, ByteView payload) {
 
 Result<std::vector<Bytes>> Peers::Ask(PeerTopic topic, ByteView question) {
   const Bytes body = static_cast<char>(topic) + Bytes(question);
-  // The leader comes first, because every writer that can do any work is connected to it.
-  MemberId relay = members_->leader() ? members_->leader() : members_->Nearest();
+  MemberId relay = ChooseRelay(*members_, MemberId());
   for (int attempt = 0; attempt < kRelayAttemptsMax && relay; ++attempt) {
     const Result<Reply> reply =
         members_->Call(relay, wire::FrameType::kPeerCall, body, kRelayTimeout);
@@ -49,9 +60,10 @@ Result<std::vector<Bytes>> Peers::Ask(PeerTopic topic, ByteView question) {
       answers.insert(answers.begin(), Answer(body));
       return answers;
     }
-    relay = members_->Nearest(relay);
+    relay = ChooseRelay(*members_, relay);
   }
-  return Unavailable("no member passed the question on to the other writers");
+  // A writer that is cut off must still show and stop its own sessions.
+  return std::vector<Bytes>{Answer(body)};
 }
 
 }  // namespace borealis::storage_client

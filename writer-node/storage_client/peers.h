@@ -38,7 +38,7 @@ class Peers {
   // Sets who answers a topic for this writer. Without a handler the answer is empty.
   void Handle(PeerTopic topic, Handler handler);
   // Returns one answer for each writer, this one's first. A writer that does not answer within two
-  // seconds is left out. Needs no quorum; kUnavailable if no member can be reached.
+  // seconds is left out. Needs no quorum; if no member can be reached, all others are left out.
   Result<std::vector<Bytes>> Ask(PeerTopic topic, ByteView question);
 
   // ---- for the storage client
