@@ -6,6 +6,7 @@
 
 #include "operator/reconcile/backup/shared.h"
 #include "operator/specs/backup.h"
+#include "operator/specs/tls.h"
 
 namespace borealis::reconcile {
 namespace {
@@ -47,8 +48,10 @@ Status HandDataToCollector(const Context& context, api::Cluster cluster) {
   for (const specs::Member& member : identity->members) {
     RETURN_IF_ERROR(own(kube::PersistentVolumeClaims(), specs::DiskName(member)));
   }
-  RETURN_IF_ERROR(own(kube::Secrets(), specs::SecretName(cluster)));
-  RETURN_IF_ERROR(own(kube::Secrets(), specs::AppSecretName(cluster)));
+  for (const std::string& secret : {specs::SecretName(cluster), specs::AppSecretName(cluster),
+                                    specs::AuthoritySecretName(cluster)}) {
+    RETURN_IF_ERROR(own(kube::Secrets(), secret));
+  }
   return own(kube::ConfigMaps(), identity_name);
 }
 
