@@ -68,6 +68,15 @@ sql::SqlStatus Session::RunSet(const parser::SetStmt& stmt, Outcome* outcome) {
 sql::SqlStatus Session::ChangeSetting(std::string_view name, const std::optional<std::string>& text,
                                       bool local) {
   const SettingDefinition* definition = FindSettingDefinition(name);
+  // Any name with a dot can be set, but these values would promise another behavior of PL/pgSQL.
+  constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
+      {"plpgsql.extra_errors", "none"},
+      {"plpgsql.check_asserts", "on"},
+      {"plpgsql.variable_conflict", "error"}};
+  for (const auto& [fixed, value] : kFixed) {
+    if (name == fixed && text && *text != value)
+      return sql::FeatureNotSupported(std::string(name) + " = " + *text);
+  }
   const SettingId id = definition != nullptr ? definition->id : SettingId::kOther;
   if (id == SettingId::kRole || id == SettingId::kSessionAuthorization) {
     // Otherwise a materialized view's query could take over the role of whoever refreshes it.
