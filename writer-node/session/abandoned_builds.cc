@@ -18,9 +18,10 @@ constexpr env::Duration kBetweenBuildLooks = std::chrono::seconds(5);
 class BuildHost final : public ddl::Host, public sql::SessionContext {
  public:
   BuildHost(SessionManager& manager, catalog::Oid database)
-      : manager_(manager),
-        database_(database),
-        txn_(manager.services().txns->Begin({.waits = true})) {
+      : manager_(manager), database_(database) {
+    txn::TxnOptions options;
+    options.waits = true;
+    txn_ = manager.services().txns->Begin(options);
     txn_->BeginStatement();
   }
 
@@ -58,7 +59,7 @@ class BuildHost final : public ddl::Host, public sql::SessionContext {
  private:
   SessionManager& manager_;
   catalog::Oid database_;
-  const std::unique_ptr<txn::Txn> txn_;
+  std::unique_ptr<txn::Txn> txn_;
   bool unicode_ = false;
 };
 
