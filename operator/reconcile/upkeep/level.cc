@@ -55,7 +55,7 @@ Status CloseWayBack(Run& run) {
 }
 
 Outcome RaiseLevel(Run& run) {
-  const std::optional<Leader> leader = FindLeader(run);
+  const auto leader = FindLeader(run);
   if (run.revision.legacy() || run.hold_members || !leader) return Outcome::Complete();
   const uint32_t level = leader->beat.level, top = leader->beat.level_max;
   if (level >= top) {  // it may have been raised by hand
