@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/env/clock.h"
 #include "common/env/random.h"
 
 namespace borealis::runtime {
@@ -90,6 +91,7 @@ void Informer::Run() {
     bool heard = false;
     Status status = version_.empty() ? ListOnce() : Status::Ok();
     if (status.ok()) {
+      const env::MonotonicTime began = env::SystemClock().Monotonic();
       status = api_.Watch(
           resource_, ns_, selector_, version_,
           [this, &wait, &heard](kube::WatchEvent event) {
@@ -98,6 +100,10 @@ void Informer::Run() {
             Apply(std::move(event));
           },
           stopper_);
+      // A kind in which nothing changes gets no bookmarks either. That is no reason to back off.
+      if (env::SystemClock().Monotonic() - began > std::chrono::minutes(1)) {
+        wait = std::chrono::milliseconds(200);
+      }
     }
     if (status.code() == Code::kCancelled) continue;
     // A server that ends each watch at once, with nothing said, is not asked in a tight loop.
