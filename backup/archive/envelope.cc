@@ -161,7 +161,7 @@ Status ReadFrames(ObjectStore* store, const Keyring& keys, const std::string& na
   Bytes frame;
   Bytes content;
   for (uint64_t number = 0, flags = 0; (flags & kLastFrame) == 0; ++number) {
-    const Status damaged = Corruption("frame " + std::to_string(number) + " is damaged or altered");
+    Status damaged = Corruption("frame " + std::to_string(number) + " is damaged or altered");
     frame.clear();
     RETURN_IF_ERROR(in.Take(kFramePrefixBytes, &frame));
     const uint32_t length = GetU32(frame.data());

@@ -48,7 +48,7 @@ struct SegmentName {
   LogIndex last;
   Version version;  // after the last entry; none if it is not known
   wire::LogTime time;
-  friend auto operator<=>(const SegmentName&, const SegmentName&) = default;
+  friend auto operator<=>(const SegmentName&, const SegmentName&) = default;  // NOLINT(*-nullptr)
 
   static std::optional<SegmentName> Parse(const std::string& text);
   std::string ToString() const;

@@ -26,7 +26,7 @@ Status ReleaseLogHold(Source* source) {
 
 LogArchiver::LogArchiver(Source* source, const Archive* archive, const Inventory& inventory,
                          obs::Logger logger)
-    : source_(source), archive_(archive), logger_(logger) {
+    : source_(source), archive_(archive), logger_(std::move(logger)) {
   if (!inventory.bases.empty()) {
     next_ = inventory.bases.back().mark.index.Next();
     time_ = inventory.bases.back().mark.time;

@@ -24,7 +24,7 @@ Daemon::Daemon(const CommandContext& context, obs::Registry* metrics, obs::Logge
     : context_(context),
       archive_(context.store, context.flags.keys, context.source->cluster()),
       metrics_(metrics),
-      logger_(logger) {
+      logger_(std::move(logger)) {
   RegisterMetrics();
 }
 

@@ -60,7 +60,7 @@ Status RunDaemon(const CommandContext& context, env::AsioLoop* loop, env::Networ
   daemon.Run();
 }
 
-void LogProgress(env::Loop* loop, const Progress* progress, obs::Logger logger) {
+void LogProgress(env::Loop* loop, const Progress* progress, const obs::Logger& logger) {
   loop->RunAfter(kProgressEvery, [=] {
     logger.Info("progress", {{"done_bytes", progress->done_bytes.load()},
                              {"total_bytes", progress->total_bytes.load()}});

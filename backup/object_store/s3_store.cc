@@ -79,7 +79,7 @@ class S3Upload final : public Upload {
     std::ostringstream out;
     parts.save(out, "", pugi::format_raw);
     const std::string body = out.str();
-    const Status status = client_->Send({"POST", key_, {{"uploadId", upload_id_}}, body}).status();
+    Status status = client_->Send({"POST", key_, {{"uploadId", upload_id_}}, body}).status();
     if (status.code() != Code::kNotFound) return status;
     // An attempt whose reply was lost may have completed it.
     return client_->Send({"GET", key_, {}, {}, "bytes=0-0"}).status();

@@ -28,14 +28,14 @@ using wire::LockKind;
 struct Session {
   Incarnation incarnation;
   uint64_t number = 0;
-  friend auto operator<=>(const Session&, const Session&) = default;
+  friend auto operator<=>(const Session&, const Session&) = default;  // NOLINT(*-nullptr)
 };
 
 // A transaction. It waits for one lock at a time.
 struct Owner {
   Session session;
   uint64_t number = 0;
-  friend auto operator<=>(const Owner&, const Owner&) = default;
+  friend auto operator<=>(const Owner&, const Owner&) = default;  // NOLINT(*-nullptr)
 };
 
 class Queues {

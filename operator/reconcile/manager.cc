@@ -34,7 +34,7 @@ Manager::Manager(runtime::Caches& caches, std::function<bool()> leads, obs::Logg
                  obs::Registry& metrics)
     : caches_(caches),
       leads_(std::move(leads)),
-      logger_(logger),
+      logger_(std::move(logger)),
       metrics_(metrics),
       seconds_(metrics.AddHistogram("borealis_operator_reconcile_seconds", "Of one run.", 1e-6)),
       errors_(metrics.AddCounter("borealis_operator_reconcile_errors_total", "Failed runs.")) {}

@@ -39,7 +39,7 @@ void HoldTable::Save(Bytes* out) const {
 }
 
 Status HoldTable::Load(ByteView bytes) {
-  const Status damaged = Corruption("saved state: the holds are damaged");
+  Status damaged = Corruption("saved state: the holds are damaged");
   ByteReader in(bytes);
   do {
     const Result<wire::Hold> hold = wire::DecodeHold(in.String());

@@ -1,5 +1,6 @@
 // What the state machine does with time, holds and the horizon: docs/design/history.md.
 #include "storage-node/apply/state_machine.h"
+#include "storage-node/certifier/retained_records.h"
 
 namespace borealis::apply {
 

@@ -28,7 +28,7 @@ Status RestartScope::Settle() {
   RETURN_IF_ERROR(txn_->AwaitLocks());
   const auto changed = txn_->scopes_.changed.lower_bound(id_);
   if (changed == txn_->scopes_.changed.end()) return Status::Ok();
-  const Status stale = txn_->StaleStatement();
+  Status stale = txn_->StaleStatement();
   txn_->conflict_ = changed->second;
   return stale;
 }

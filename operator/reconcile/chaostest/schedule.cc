@@ -37,7 +37,7 @@ Status PruneRuns(TestRun& schedule, std::vector<Json>* runs) {
   while (static_cast<size_t>(std::count_if(runs->begin(), runs->end(), HasEnded)) >
              schedule.test.history_limit &&
          HasEnded(runs->back())) {
-    const Status status = schedule.context.api.Delete(
+    Status status = schedule.context.api.Delete(
         kube::ChaosTests(), schedule.test.ns, kube::Name(runs->back()), {kube::Uid(runs->back())});
     if (!status.ok() && status.code() != Code::kNotFound) return status;
     runs->pop_back();

@@ -103,7 +103,7 @@ Outcome EnsureIdentity(Run& run) {
   const std::string name = specs::IdentityName(run.cluster);
   run.identity_object = run.context.reader.Get(kube::ConfigMaps(), run.cluster.ns, name);
   if (run.identity_object.is_null()) {
-    const Outcome made = NewIdentity(run);
+    Outcome made = NewIdentity(run);
     if (made.kind != Outcome::Kind::kComplete) return made;
   } else if (IsFormer(run, run.identity_object)) {
     return WaitForFormer(run);

@@ -46,7 +46,7 @@ Status FinishInitdb(const Context& context, const api::Cluster& cluster) {
     if (exists) RETURN_IF_ERROR(ApplyPassword(context, cluster, secret, session));
   }
   if (!runs_sql) return Status::Ok();
-  const Status ran = RunPostInitSql(context, cluster, statements);
+  Status ran = RunPostInitSql(context, cluster, statements);
   if (!ran.ok() && ran.code() != Code::kInvalidArgument) return ran;
   return AnnotateSecret(context, secret, kInitAnnotation, ran.ok() ? kInitDone : ran.message());
 }

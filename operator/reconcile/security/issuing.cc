@@ -110,11 +110,10 @@ Status RequestServerCertificate(Run& run) {
   const std::string request = wanted.dump() + std::to_string(run.context.now() / kRecheckSeconds);
   std::string& requested = run.State<CheckedCertificates>().requested;
   if (requested == request) return Status::Ok();
-  const Status applied =
-      run.context.api
-          .Patch(CertManagerCertificates(), run.cluster.ns, kube::Name(wanted), wanted,
-                 {.type = kube::PatchType::kApply, .field_manager = specs::kManagedBy})
-          .status();
+  Status applied = run.context.api
+                       .Patch(CertManagerCertificates(), run.cluster.ns, kube::Name(wanted), wanted,
+                              {.type = kube::PatchType::kApply, .field_manager = specs::kManagedBy})
+                       .status();
   if (applied.code() == Code::kNotFound) return NotFound("cert-manager is not installed");
   if (applied.ok()) requested = request;
   return applied;
