@@ -1,5 +1,6 @@
 #include "common/sql/type_functions.h"
 
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/ranges/range.h"
 #include "common/sql/search/tsvector.h"
 
@@ -86,8 +87,13 @@ constexpr Entry kEntries[] = {
     {kAnyCompatibleNonArray, "anycompatiblenonarray_", {5092, 5093, 0, 0}, "ii"},
     {kTsvector, "tsvector", {3610, 3611, 3639, 3638}, "iiii"},
     {kTsquery, "tsquery", {3612, 3613, 3641, 3640}, "iiii"},
+    {kCitext, "citext", {8010, 8011, 8012, 8013}, "iiss"},
+    {kHstore, "hstore_", {8014, 8015, 8016, 8017}, "iiii"},
     {kAnyRange, "range_", {3834, 3835, 3836, 3837}, "ssss", true},
     {kAnyMultirange, "multirange_", {4231, 4232, 4233, 4234}, "ssss", true},
+    {kAnyCompatibleRange, "anycompatiblerange_", {5094, 5095, 0, 0}, "ss", true},
+    {kAnyCompatibleMultirange, "anycompatiblemultirange_", {4226, 4227, 0, 0}, "ss", true},
+    {kTrigger, "trigger_", {2300, 2301, 0, 0}, "ii"},
     {kEveryEnum, "enum_", {3506, 3507, 3532, 3533}, "ssss"},
     {kEveryDomain, "domain_", {2597, 0, 2598, 0}, "ssss", true},
 };
@@ -124,6 +130,7 @@ std::span<const TypeFunction> TypeFunctions() {
 std::array<uint32_t, 4> TypeFunctionsOf(const TypeInfo& type) {
   TypeOid wanted = type.element != 0 && type.array == 0 ? kEveryArray : type.oid;
   if (type.type_type == 'c') wanted = kRecord;
+  if (type.oid == kRefcursor) wanted = kText;
   if (type.type_type == 'r') wanted = kAnyRange;
   if (type.type_type == 'm') wanted = kAnyMultirange;
   if (type.type_type == 'e') wanted = kEveryEnum;

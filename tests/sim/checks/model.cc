@@ -121,6 +121,12 @@ void Model::Evaluate(const wire::RequestView& request, const wire::Verdict& verd
         return findings_.Fail("isolation", "transaction ", txn,
                               " was refused and conflicts with nothing, in entry ", index_);
       }
+    } else if (large_commits_.contains(verdict.winner) &&
+               verdict.access_index == conflict->access_index &&
+               certifier_.ConflictsBelowFloorWith(*request.At(verdict.access_index),
+                                                  verdict.winner)) {
+      // At level 2 large transactions are remembered below the floor. One of them is named when a
+      // newer, small winner has left the window.
     } else if (verdict.winner && (verdict.access_index != conflict->access_index ||
                                   verdict.winner != conflict->winner)) {
       return findings_.Fail("isolation", "transaction ", txn, " lost to ", verdict.winner,

@@ -1,5 +1,7 @@
 #include "tests/sim/checks/naive_certifier.h"
 
+#include <algorithm>
+
 #include "common/base/check.h"
 
 namespace borealis::sim {
@@ -97,6 +99,16 @@ void NaiveCertifier::SetWindowKeys(uint64_t keys) {
 void NaiveCertifier::MoveFloor() {
   const auto left = [this] { return floor_ ? sums_[floor_.value() - 1] : 0; };
   while (floor_ < version_ && sums_.back() - left() > window_keys_) floor_ = floor_.Next();
+}
+
+bool NaiveCertifier::ConflictsBelowFloorWith(const wire::Access& access, TxnId txn) const {
+  const auto it = keys_.find(access.key);
+  const uint32_t modes = ConflictsWith(access.kind);
+  if (it == keys_.end() || Newest(it->second, modes, floor_)) return false;
+  return std::any_of(it->second.begin(), it->second.end(), [&](const Entry& entry) {
+    return entry.version > access.base_version && (entry.modes & modes) != 0 &&
+           txn_at(entry.version) == txn;
+  });
 }
 
 bool NaiveCertifier::ReadsBelowFloor(const wire::RequestView& request) const {

@@ -31,6 +31,8 @@ class NaiveCertifier {
   void SetWindowKeys(uint64_t keys);
   // Only what the request read below the window's floor may be refused without a reason.
   bool ReadsBelowFloor(const wire::RequestView& request) const;
+  // Returns whether a point access conflicts with a record of `txn`, and with none in the window.
+  bool ConflictsBelowFloorWith(const wire::Access& access, TxnId txn) const;
   Version version() const { return version_; }
   const TxnId& txn_at(Version version) const { return txns_.at(version.value() - 1); }
 
