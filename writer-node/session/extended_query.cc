@@ -20,15 +20,18 @@ void Session::HandleExtended(const pgwire::Message& message) {
   switch (message.type) {
     case FrontendType::kParse:
       status = HandleParse(message.body);
+      LogIfSlow("parse", last_query_, status);
       break;
     case FrontendType::kBind:
       status = HandleBind(message.body);
+      LogIfSlow("bind", last_query_, status);
       break;
     case FrontendType::kDescribe:
       status = HandleDescribe(message.body);
       break;
     case FrontendType::kExecute:
       status = HandleExecute(message.body);
+      LogIfSlow("execute", last_query_, status);
       break;
     case FrontendType::kClose:
       status = HandleClose(message.body);
@@ -66,6 +69,7 @@ sql::SqlStatus Session::HandleParse(ByteView body) {
   SQL_RETURN_IF_ERROR(FromClient(sql::Utf8Encoding(), name, &converted).status());
   SQL_ASSIGN_OR_RETURN(const std::string_view text,
                        FromClient(settings_.client_encoding(), message->query, &converted));
+  NoteQuery(text);
   if (!name.empty() && prepared_.contains(name)) {
     return {"42P05", "prepared statement \"" + name + "\" already exists"};
   }
@@ -132,6 +136,7 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
   Result<pgwire::BindMessage> message = pgwire::DecodeBind(body);
   if (!message.ok()) return Malformed(message.status());
   SQL_ASSIGN_OR_RETURN(Prepared * prepared, FindPrepared(message->statement));
+  NoteQuery(prepared->query->text);
   const parser::Statement* statement = prepared->query->statement.get();
   const bool ends = statement != nullptr && statement->kind == parser::StatementKind::kTransaction;
   if (statement != nullptr && !ends) SQL_RETURN_IF_ERROR(block_.CheckUsable());
@@ -289,6 +294,7 @@ void Session::HandleSync() {
     SqlStatus status = Explain(block_.CommitImplicit(nullptr));
     if (status.ok()) manager_->metrics().commits.Add();
     EndStatement();
+    LogIfSlow("commit", last_query_, status);
     if (!status.ok()) ReportError(status);
   }
   if (block_.state() == IdleState()) DropTransactionPortals();

@@ -168,6 +168,8 @@ class Session final : public sql::SessionContext,
   void ConnectClusterViews();
   // Counts a statement that has completed, for pg_stat_statements.
   void CountStatement(const Portal& portal, const Outcome& outcome);
+  // Logs the statement that began last, if it was slow. `step` names the protocol's message.
+  void LogIfSlow(std::string_view step, std::string_view text, const SqlStatus& status);
   SqlStatus ResetStatementStatistics(uint32_t role, uint32_t database, int64_t query_id) override;
 
   // ---- listen.cc

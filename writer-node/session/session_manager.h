@@ -51,6 +51,8 @@ struct SessionMetrics {
   obs::Counter& connections;
   obs::Counter& login_failures;
   obs::Counter& statements;
+  obs::Counter& client_statements;
+  obs::Counter& slow_statements;
   obs::Counter& errors;
   obs::Counter& retries;
   obs::Counter& commits;

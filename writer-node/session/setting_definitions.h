@@ -34,6 +34,7 @@ enum class SettingId : uint8_t {
   kIntervalStyle,
   kIsSuperuser,
   kLockTimeout,
+  kLogMinDurationStatement,
   kMaxConnections,
   kQuorumWait,
   kReadConsistency,

@@ -322,7 +322,8 @@ void AddMonitoringSettings(std::vector<SettingDefinition>* all) {
         Choice(kOther, "log_min_messages", "warning", levels, kNoEffect),
         Choice(kOther, "log_statement", "none", {"none", "ddl", "mod", "all"}, kNoEffect),
         Choice(kOther, "track_functions", "none", {"none", "pl", "all"}, kNoEffect),
-        Milliseconds(kOther, "log_min_duration_statement", "-1", kNoEffect, -1),
+        Milliseconds(kLogMinDurationStatement, "log_min_duration_statement", "1000",
+                     "Logs the statements that take at least this long; -1 logs none.", -1),
         Number(kOther, "log_temp_files", "-1", -1, kIntMax, kNoEffect, SettingUnit::kKilobytes)}) {
     all->push_back(ForSuperusers(definition));
   }

@@ -92,6 +92,7 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
   }
   status = Explain(std::move(status));
   EndStatement();
+  LogIfSlow("query", several_statements_ ? portal->query->own_text : last_query_, status);
   if (!status.ok()) {
     FailStatement(status);
     return false;

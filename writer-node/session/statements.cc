@@ -54,6 +54,10 @@ void Session::EndStatement() {
   statement_catalog_ = nullptr;  // an idle session would keep it from going
   SessionMetrics& metrics = manager_->metrics();
   metrics.statements.Add();
+  // The operator checks declared databases and roles regularly, also in a cluster that is idle.
+  if (settings_.Text(SettingId::kApplicationName) != "borealis-operator") {
+    metrics.client_statements.Add();
+  }
   metrics.statement_micros.Record(
       static_cast<uint64_t>((services_.loop->clock().Monotonic() - statement_began_).count()));
 }
