@@ -73,6 +73,15 @@ Result<Inventory> Archive::Load() const {
   return inventory;
 }
 
+Result<uint64_t> Archive::StoredBytes() const {
+  uint64_t total = 0;
+  for (const char* folder : {kBases, kExpired, kFiles, kLog}) {
+    ASSIGN_OR_RETURN(const uint64_t bytes, store_->FolderBytes(Folder(folder)));
+    total += bytes;
+  }
+  return total;
+}
+
 Result<SegmentName> Archive::WriteSegment(const Segment& segment) const {
   RETURN_IF_ERROR(WriteWhole(PathOf(NameOf(segment)), EncodeSegment(segment)).status());
   return NameOf(segment);

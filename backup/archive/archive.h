@@ -32,6 +32,8 @@ class Archive {
   const ClusterId& cluster() const { return cluster_; }
   // Lists the log and reads every manifest.
   Result<Inventory> Load() const;
+  // Returns the size of all its objects.
+  Result<uint64_t> StoredBytes() const;
 
   // Returns the name under which it is listed.
   Result<SegmentName> WriteSegment(const Segment& segment) const;

@@ -33,6 +33,8 @@ void Daemon::RegisterMetrics() {
                                 "Times that the members had trimmed log that was not archived.");
   failures_ = &metrics_->AddCounter("borealis_backup_failures_total",
                                     "Attempts to archive, back up, test or prune that failed.");
+  stored_bytes_ = &metrics_->AddGauge("borealis_backup_archive_bytes",
+                                      "Size of the archive, measured hourly and after each base.");
   const auto gauge = [&](const char* name, const char* help, double (*read)(const Inventory&)) {
     metrics_->AddCallback(name, help, {}, [this, read] {
       const std::lock_guard lock(mu_);
@@ -151,9 +153,20 @@ Status Daemon::Maintain() {
   if (env::SystemClock().Monotonic() < next_prune_) return Status::Ok();
   ASSIGN_OR_RETURN(const Pruned pruned, archive_.Prune(context_.flags.retention, now));
   next_prune_ = env::SystemClock().Monotonic() + kPruneEvery;
+  MeasureArchive();
   if (pruned.bases + pruned.objects == 0) return Status::Ok();
   logger_.Info("retention applied", {{"expired", pruned.bases}, {"removed", pruned.objects}});
   return Reload();
+}
+
+// Only the cost estimate depends on it, so a failure does not make the archive unhealthy.
+void Daemon::MeasureArchive() {
+  const Result<uint64_t> bytes = archive_.StoredBytes();
+  if (bytes.ok()) {
+    stored_bytes_->Set(static_cast<double>(*bytes));
+  } else {
+    logger_.Warning("the archive's size is not known", {{"why", bytes.status()}});
+  }
 }
 
 Result<Json> Daemon::Execute(const Job& job) {
@@ -198,6 +211,9 @@ Json Daemon::Describe() const {
   Json report = inventory_ ? Report(*inventory_) : Json::object();
   report["clusterId"] = archive_.cluster().ToString();
   report["needsBase"] = !inventory_ || NeedsBase(*inventory_);
+  if (const double bytes = stored_bytes_->value(); bytes > 0) {
+    report["storedBytes"] = static_cast<uint64_t>(bytes);
+  }
   if (!archiving_.ok()) report["archiveError"] = archiving_.message();
   if (!maintenance_.ok()) report["maintenanceError"] = maintenance_.message();
   return report;

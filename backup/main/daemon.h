@@ -45,6 +45,7 @@ class Daemon {
   void RunJob(Job* job);
   Result<Json> Execute(const Job& job);
   Status Maintain();
+  void MeasureArchive();
 
   const CommandContext context_;
   const Archive archive_;
@@ -52,6 +53,7 @@ class Daemon {
   const obs::Logger logger_;
   obs::Counter* gaps_ = nullptr;
   obs::Counter* failures_ = nullptr;
+  obs::Gauge* stored_bytes_ = nullptr;
   env::MonotonicTime next_prune_;  // worker thread only
 
   mutable std::mutex mu_;

@@ -6,6 +6,7 @@
 
 #include "backup/main/crashing_store.h"
 #include "backup/main/daemon.h"
+#include "common/obs/process_metrics.h"
 #include "common/env/process.h"
 #include "common/obs/http.h"
 #include "common/rpc/admin_server.h"
@@ -44,6 +45,7 @@ Status RunDaemon(const CommandContext& context, env::AsioLoop* loop, env::Networ
                  obs::Registry* metrics, const obs::Logger& logger) {
   const Flags& flags = context.flags;
   env::ExitOnShutdownSignals();
+  obs::RegisterProcessMetrics(*metrics);
   Daemon daemon(context, metrics, logger);
   obs::HttpServer http(*plain);
   obs::ServeMetrics(http, *metrics);

@@ -64,6 +64,19 @@ class DirectoryStore final : public ObjectStore {
     return names;
   }
 
+  Result<uint64_t> FolderBytes(const std::string& folder) override {
+    ASSIGN_OR_RETURN(const std::vector<std::string> names, List(folder));
+    uint64_t total = 0;
+    for (const std::string& name : names) {
+      const auto file = files_->Open(env::JoinPath(PathOf(folder), name), env::OpenMode::kRead);
+      if (file.code() == Code::kNotFound) continue;  // removed meanwhile
+      RETURN_IF_ERROR(file.status());
+      ASSIGN_OR_RETURN(const uint64_t bytes, (*file)->Size());
+      total += bytes;
+    }
+    return total;
+  }
+
   Status Remove(const std::string& name) override {
     const Status status = files_->Remove(PathOf(name));
     if (status.code() == Code::kNotFound) return Status::Ok();

@@ -37,6 +37,10 @@ class ObjectStore {
   virtual Result<Bytes> Read(const std::string& name, uint64_t offset, size_t length) = 0;
   // Returns the sorted names of the objects and folders directly in `folder` ("" for the top).
   virtual Result<std::vector<std::string>> List(const std::string& folder) = 0;
+  // Returns the total size of the objects directly in `folder`. It costs as much as List.
+  virtual Result<uint64_t> FolderBytes(const std::string& /*folder*/) {
+    return Unsupported("this store does not tell sizes");
+  }
   // Succeeds also if there is no such object.
   virtual Status Remove(const std::string& name) = 0;
   // Frees what uploads into `folder` left behind that began before `before` and never finished.

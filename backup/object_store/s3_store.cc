@@ -112,30 +112,14 @@ class S3Store final : public ObjectStore {
   }
 
   Result<std::vector<std::string>> List(const std::string& folder) override {
-    const std::string prefix = KeyOf(folder.empty() ? "" : folder + "/");
-    StringMap query = {{"list-type", "2"},
-                       {"delimiter", "/"},
-                       {"max-keys", std::to_string(client_.options().page_keys)},
-                       {"prefix", prefix}};
-    std::vector<std::string> names;
-    const auto add = [&](std::string_view key) {
-      if (key.ends_with('/')) key.remove_suffix(1);
-      if (key.size() > prefix.size()) names.emplace_back(key.substr(prefix.size()));
-    };
-    for (bool more = true; more;) {
-      pugi::xml_document xml;
-      ASSIGN_OR_RETURN(const pugi::xml_node page,
-                       SendForXml(&client_, {"GET", "", query}, "ListBucketResult", &xml));
-      for (const auto& object : page.children("Contents")) add(object.child_value("Key"));
-      for (const auto& inner : page.children("CommonPrefixes")) add(inner.child_value("Prefix"));
-      more = page.child("IsTruncated").text().as_bool();
-      const std::string token = page.child_value("NextContinuationToken");
-      if (more && std::exchange(query["continuation-token"], token) == token) {
-        return IoError("the store's listing of " + prefix + " does not advance");
-      }
-    }
-    std::sort(names.begin(), names.end());
-    return names;
+    ASSIGN_OR_RETURN(Listing listing, ListFolder(folder));
+    std::sort(listing.names.begin(), listing.names.end());
+    return std::move(listing.names);
+  }
+
+  Result<uint64_t> FolderBytes(const std::string& folder) override {
+    ASSIGN_OR_RETURN(const Listing listing, ListFolder(folder));
+    return listing.bytes;
   }
 
   Status Remove(const std::string& name) override {
@@ -159,6 +143,40 @@ class S3Store final : public ObjectStore {
   }
 
  private:
+  struct Listing {
+    std::vector<std::string> names;
+    uint64_t bytes = 0;
+  };
+
+  Result<Listing> ListFolder(const std::string& folder) {
+    const std::string prefix = KeyOf(folder.empty() ? "" : folder + "/");
+    StringMap query = {{"list-type", "2"},
+                       {"delimiter", "/"},
+                       {"max-keys", std::to_string(client_.options().page_keys)},
+                       {"prefix", prefix}};
+    Listing listing;
+    const auto add = [&](std::string_view key) {
+      if (key.ends_with('/')) key.remove_suffix(1);
+      if (key.size() > prefix.size()) listing.names.emplace_back(key.substr(prefix.size()));
+    };
+    for (bool more = true; more;) {
+      pugi::xml_document xml;
+      ASSIGN_OR_RETURN(const pugi::xml_node page,
+                       SendForXml(&client_, {"GET", "", query}, "ListBucketResult", &xml));
+      for (const auto& object : page.children("Contents")) {
+        add(object.child_value("Key"));
+        listing.bytes += object.child("Size").text().as_ullong();
+      }
+      for (const auto& inner : page.children("CommonPrefixes")) add(inner.child_value("Prefix"));
+      more = page.child("IsTruncated").text().as_bool();
+      const std::string token = page.child_value("NextContinuationToken");
+      if (more && std::exchange(query["continuation-token"], token) == token) {
+        return IoError("the store's listing of " + prefix + " does not advance");
+      }
+    }
+    return listing;
+  }
+
   static Status IgnoreNotFound(const Status& status) {
     return status.code() == Code::kNotFound ? Status::Ok() : status;
   }
