@@ -218,6 +218,23 @@ void Registry::Impl::ExposeHistogram(const std::string& name, const std::string&
   *out += Sample(name + "_count", labels, std::to_string(total));
 }
 
+std::vector<double> Registry::Values(const std::string& name) const {
+  const std::lock_guard lock(impl_->mu);
+  std::vector<double> values;
+  const auto family = impl_->families.find(name);
+  if (family == impl_->families.end()) return values;
+  for (const auto& [labels, metric] : family->second.metrics) {
+    if (auto* counter = std::get_if<std::unique_ptr<Counter>>(&metric)) {
+      values.push_back(static_cast<double>((*counter)->value()));
+    } else if (auto* gauge = std::get_if<std::unique_ptr<Gauge>>(&metric)) {
+      values.push_back((*gauge)->value());
+    } else if (auto* read = std::get_if<std::function<double()>>(&metric)) {
+      values.push_back((*read)());
+    }
+  }
+  return values;
+}
+
 std::string Registry::Expose() const {
   std::lock_guard lock(impl_->mu);
   std::string out;

@@ -81,6 +81,9 @@ class Registry {
 
   // All metrics, sorted by name and labels.
   std::string Expose() const;
+  // Returns the values of the counter or gauge of that name, one for each set of labels. Callbacks
+  // run on the calling thread.
+  std::vector<double> Values(const std::string& name) const;
 
  private:
   struct Impl;

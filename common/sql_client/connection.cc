@@ -59,6 +59,9 @@ void Collect(PGresult* result, Answer* answer) {
       return;
     case PGRES_TUPLES_OK:
       answer->ok = answer->sqlstate.empty();
+      for (int column = 0; column < PQnfields(result); column++) {
+        answer->columns.emplace_back(PQfname(result, column));
+      }
       for (int row = 0; row < PQntuples(result); row++) {
         std::vector<std::string> values;
         for (int column = 0; column < PQnfields(result); column++) {
@@ -102,7 +105,7 @@ Result<std::unique_ptr<Connection>> Connection::Open(const Target& target, const
                           who.password.c_str(),
                           who.database.c_str(),
                           who.tls_ca.empty() ? "prefer" : "verify-full",
-                          "",
+                          who.options.c_str(),
                           who.tls_ca.c_str(),
                           who.application.c_str(),
                           who.bind_channel ? "require" : "prefer",

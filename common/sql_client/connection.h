@@ -29,6 +29,7 @@ struct Credentials {
   // verifier and that nobody relays the connection. Needs no CA.
   bool bind_channel = false;
   std::string application = "borealis-chaos";
+  std::string options = {};  // settings for the session, as "-c name=value -c name=value"
 };
 
 // What came of one statement.
@@ -41,6 +42,7 @@ struct Answer {
   std::string sqlstate;  // of the error, empty when ok or when the connection just broke
   std::string message;   // for people
   std::string detail;
+  std::vector<std::string> columns;
   std::vector<std::vector<std::string>> rows;  // text format; NULL as ""
 };
 

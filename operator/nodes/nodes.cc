@@ -51,6 +51,12 @@ Load LoadOf(const v1::WriterLoad& load) {
           load.statements(),     load.statement_us(), load.errors()};
 }
 
+Vitals VitalsOf(const v1::Vitals& vitals) {
+  return {vitals.cpu_seconds(), vitals.memory_bytes(), vitals.memory_limit_bytes(),
+          vitals.certificate_expiry(), vitals.commits(), vitals.conflicts(),
+          vitals.client_statements(), vitals.slot_retention()};
+}
+
 class GrpcNodes final : public Nodes {
  public:
   GrpcNodes(std::function<void(const std::string&)> on_change,
@@ -230,6 +236,7 @@ class GrpcNodes final : public Nodes {
             beat.backlog = BacklogOf(*answer);
             beat.group = GroupOf(*answer);
             beat.scrub = ScrubOf(answer->scrub());
+            beat.vitals = VitalsOf(answer->vitals());
             beat.settings = SettingsOf(answer->settings());
             done(beat);
           });
@@ -247,6 +254,7 @@ class GrpcNodes final : public Nodes {
           beat.sessions = answer->sessions();
           beat.settings = SettingsOf(answer->settings());
           beat.load = LoadOf(answer->load());
+          beat.vitals = VitalsOf(answer->vitals());
           beat.leader_id = answer->leader_id();
           beat.applied_version = answer->applied_version();
           done(beat);

@@ -71,6 +71,12 @@ struct Load {
   uint64_t statements = 0, statement_us = 0, errors = 0;  // since the process started
 };
 
+// Holds values of a node's metrics (proto/admin.proto, Vitals).
+struct Vitals {
+  double cpu_seconds = 0, memory_bytes = 0, memory_limit_bytes = 0, certificate_expiry = 0;
+  double commits = 0, conflicts = 0, client_statements = 0, slot_retention = 0;
+};
+
 struct ParameterSet {
   std::string revision;
   std::map<std::string, std::string> values;
@@ -99,6 +105,7 @@ struct Beat {
   uint64_t disk_bytes = 0, disk_free_bytes = 0;  // a member's
   Settings settings;
   Load load;  // a writer's
+  Vitals vitals;
 };
 
 // Whether a learner can take a voter's work. The leader looks at its log alone; but commits wait

@@ -10,6 +10,8 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "common/obs/process_metrics.h"
+#include "common/tuning/vitals.h"
 #include "common/env/direct_file.h"
 #include "common/env/memory.h"
 #include "common/env/process.h"
@@ -192,6 +194,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   env::ExitOnShutdownSignals();  // as long as log and state are read
   const obs::Logger logger(&sink, "storage");
   obs::Registry metrics;
+  obs::RegisterProcessMetrics(metrics);
   env::AsioLoop loop("storage");
   const auto plain = env::MakeAsioNetwork(loop);
   fault::Injector faults(flags.chaos_enabled, flags.replica.cluster, *plain, /*has_disk=*/true);
@@ -225,6 +228,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   if (!listening.ok()) return TryAgain(listening.status());
   std::unique_ptr<rpc::ChannelServer> server = std::move(*listening);
   obs::HttpServer http(*plain);
+  service::RegisterMemberMetrics(metrics, *replica, flags.replica.data_dir);
   service::RegisterHealth(http, metrics, *replica);
   RETURN_IF_ERROR(TryAgain(http.Start(flags.http_listen)));
   rpc::AdminServer admin;
@@ -245,6 +249,9 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   administration.data_dir = flags.replica.data_dir;
   administration.describe_settings = [&flags](v1::NodeSettings* out) {
     flags.parameters->Describe(flags.tls.cluster.get(), out);
+  };
+  administration.describe_vitals = [&metrics](v1::Vitals* out) {
+    tuning::DescribeVitals(metrics, out);
   };
   flags.parameters->Serve(admin, sink, nullptr);
   faults.Register(admin);

@@ -157,6 +157,7 @@ void RegisterAdmin(rpc::AdminServer& server, env::Loop& loop, replica::Replica& 
         if (options.scrubber != nullptr) DescribeScrub(*options.scrubber, response.mutable_scrub());
         DescribeDisk(options.data_dir, &response);
         if (options.describe_settings) options.describe_settings(response.mutable_settings());
+        if (options.describe_vitals) options.describe_vitals(response.mutable_vitals());
         return Result<v1::StorageStatusResponse>(std::move(response));
       },
       rpc::Access::kReads);
@@ -234,6 +235,25 @@ void RegisterAdmin(rpc::AdminServer& server, env::Loop& loop, replica::Replica& 
         if (!options.chaos_enabled) return Unsupported("crash needs --chaos-enabled");
         env::CrashProcess();
       });
+}
+
+void RegisterMemberMetrics(obs::Registry& metrics, const replica::Replica& replica,
+                           const std::string& data_dir) {
+  const auto disk = [data_dir] {
+    v1::StorageStatusResponse status;
+    DescribeDisk(data_dir, &status);
+    return status;
+  };
+  metrics.AddCallback("borealis_storage_disk_bytes", "Size of the data folder's file system.", {},
+                      [disk] { return static_cast<double>(disk().disk_bytes()); });
+  metrics.AddCallback("borealis_storage_disk_free_bytes", "Free space on that file system.", {},
+                      [disk] { return static_cast<double>(disk().disk_free_bytes()); });
+  metrics.AddCallback("borealis_storage_voting", "1 while this member votes and serves.", {},
+                      [&replica] {
+                        const replica::ReplicaStatus status = replica.status();
+                        const bool votes = Contains(status.raft.config.config.voters, status.raft.id);
+                        return votes && status.serving ? 1.0 : 0.0;
+                      });
 }
 
 void RegisterHealth(obs::HttpServer& server, const obs::Registry& metrics,

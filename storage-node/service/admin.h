@@ -11,6 +11,7 @@
 
 namespace borealis::v1 {
 class NodeSettings;
+class Vitals;
 }
 
 namespace borealis::service {
@@ -28,6 +29,7 @@ struct AdminOptions {
   // Fills in that part of the status. May be null. Any thread.
   std::function<void(v1::NodeSettings*)> describe_settings = nullptr;
   std::string data_dir = {};  // the status says how full its file system is
+  std::function<void(v1::Vitals*)> describe_vitals = nullptr;  // like describe_settings
 };
 
 // Registers the handlers; before server.Start(). Loop and replica outlive the server. Pause blocks
@@ -35,6 +37,11 @@ struct AdminOptions {
 // ends the process (env::CrashProcess).
 void RegisterAdmin(rpc::AdminServer& server, env::Loop& loop, replica::Replica& replica,
                    AdminOptions options);
+
+// Adds the metrics of the member's volume and of its part in the quorum. They are read on the loop's
+// thread, and only while the replica exists.
+void RegisterMemberMetrics(obs::Registry& metrics, const replica::Replica& replica,
+                           const std::string& data_dir);
 
 // /metrics; /healthz: the loop runs; /readyz: the member knows a leader and serves.
 void RegisterHealth(obs::HttpServer& server, const obs::Registry& metrics,

@@ -7,6 +7,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "common/obs/process_metrics.h"
 #include "common/env/process.h"
 #include "common/env/thread.h"
 #include "common/fault/injector.h"
@@ -87,6 +88,7 @@ void RegisterAdmin(rpc::AdminServer& server, env::Loop& loop, Writer& writer, bo
 Status Run(const Flags& flags, obs::LogSink& sink) {
   const obs::Logger logger(&sink, "writer");
   obs::Registry metrics;
+  obs::RegisterProcessMetrics(metrics);
   env::AsioLoop loop("writer");
   const auto network = env::MakeAsioNetwork(loop);
   fault::Injector faults(flags.chaos_enabled, flags.storage.cluster, *network, /*has_disk=*/false);

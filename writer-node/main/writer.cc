@@ -1,5 +1,6 @@
 #include "writer-node/main/writer.h"
 
+#include "common/tuning/vitals.h"
 #include "writer-node/catalog/ddl.h"
 #include "writer-node/session/abandoned_builds.h"
 #include "writer-node/session/access/builtin_objects.h"
@@ -51,6 +52,7 @@ Writer::Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network,
     : flags_(flags),
       loop_(loop),
       network_(network),
+      metrics_(metrics),
       logger_(logger.Component("writer")),
       on_stopped_(std::move(on_stopped)),
       memory_(flags.memory_limit, flags.temp_directory, loop.clock(), &metrics),
@@ -239,6 +241,7 @@ v1::WriterStatusResponse Writer::Describe() const {
   out.set_leader_id(storage_.leader().value());
   flags_.parameters->Describe(flags_.tls.cluster.get(), out.mutable_settings());
   load_.Describe(out.mutable_load());
+  tuning::DescribeVitals(metrics_, out.mutable_vitals());
   return out;
 }
 

@@ -64,6 +64,7 @@ class Writer {
   const Flags flags_;
   env::Loop& loop_;
   env::Network& network_;
+  const obs::Registry& metrics_;
   obs::Logger logger_;
   const std::function<void()> on_stopped_;
   MemoryBudget memory_;
