@@ -6,9 +6,9 @@
 
 #include "backup/main/crashing_store.h"
 #include "backup/main/daemon.h"
-#include "common/obs/process_metrics.h"
 #include "common/env/process.h"
 #include "common/obs/http.h"
+#include "common/obs/process_metrics.h"
 #include "common/rpc/admin_server.h"
 
 namespace borealis::backup {

@@ -33,6 +33,7 @@ struct Resource {
   std::string kind;
   bool namespaced = true;
   bool metadata_only = false;  // lists and watches carry metadata alone
+  bool optional = false;       // another product defines it, and most installations lack it
 
   std::string api_version() const { return group.empty() ? version : group + "/" + version; }
   friend bool operator<(const Resource& a, const Resource& b) {

@@ -142,6 +142,7 @@ class Operator {
                  setup.releases,
                  setup.config.default_namespace} {
     context_.standby_api = [this, &clients] { return Leads() ? nullptr : clients.quick.get(); };
+    context_.metrics = &metrics;
     // A call may wait for a webhook for longer than the Lease lasts (leader.h).
     clients.abandon = [this](bool writes) { return stopper_.stopped() || (writes && !Leads()); };
     events_.Start(metrics);

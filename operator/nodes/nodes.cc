@@ -52,9 +52,9 @@ Load LoadOf(const v1::WriterLoad& load) {
 }
 
 Vitals VitalsOf(const v1::Vitals& vitals) {
-  return {vitals.cpu_seconds(), vitals.memory_bytes(), vitals.memory_limit_bytes(),
-          vitals.certificate_expiry(), vitals.commits(), vitals.conflicts(),
-          vitals.client_statements(), vitals.slot_retention()};
+  return {vitals.cpu_seconds(),        vitals.memory_bytes(),  vitals.memory_limit_bytes(),
+          vitals.certificate_expiry(), vitals.commits(),       vitals.conflicts(),
+          vitals.client_statements(),  vitals.slot_retention()};
 }
 
 class GrpcNodes final : public Nodes {

@@ -7,6 +7,7 @@
 
 #include "common/env/random.h"
 #include "common/obs/log.h"
+#include "common/obs/metrics.h"
 #include "operator/nodes/nodes.h"
 #include "operator/runtime/events.h"
 #include "operator/runtime/informer.h"
@@ -32,6 +33,7 @@ struct Context {
   // Returns null while this operator leads, else an API that it may write to nevertheless. Only for
   // cluster/serving.cc.
   std::function<kube::Api*()> standby_api = {};
+  obs::Registry* metrics = nullptr;  // null: nothing is exposed
 
   int64_t now() const { return clock.Wall().time_since_epoch().count() / 1'000'000; }
 };

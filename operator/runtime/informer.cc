@@ -114,18 +114,27 @@ void Informer::Run() {
     const bool silent = status.code() == Code::kDeadlineExceeded;
     if (silent || status.code() == Code::kBelowHorizon) version_.clear();
     // The other kinds do not wait for a definition, or a right, that is installed later.
-    if (IsCustom(resource_) &&
-        (status.code() == Code::kNotFound || status.code() == Code::kUnauthenticated)) {
+    const bool missing = IsCustom(resource_) && (status.code() == Code::kNotFound ||
+                                                 status.code() == Code::kUnauthenticated);
+    if (missing) {
       version_.clear();
       served_ = false;
       synced_ = true;
     }
-    if (!status.ok()) {
+    if (missing && resource_.optional) {
+      WaitUntilWanted();
+    } else if (!status.ok()) {
       restarts_.Add();
       logger_.Warning("watch ended", {{"resource", resource_.plural}, {"why", status}});
     }
     if (stopper_.WaitFor(Jittered(wait))) return;
     wait = std::min(wait * 2, std::chrono::milliseconds(30000));
+  }
+}
+
+void Informer::WaitUntilWanted() {
+  while (!wanted_.exchange(false)) {
+    if (stopper_.WaitFor(std::chrono::milliseconds(500))) return;
   }
 }
 
@@ -270,6 +279,7 @@ Json Caches::Get(const kube::Resource& resource, const std::string& ns,
 
 bool Caches::Serves(const kube::Resource& resource) const {
   const std::vector<const Informer*> informers = Of(resource);
+  for (const Informer* informer : informers) informer->Want();
   return !informers.empty() && informers.front()->served();
 }
 

@@ -32,6 +32,7 @@ class Reader {
   virtual std::vector<Json> OfCluster(const kube::Resource& resource, const std::string& ns,
                                       const std::string& cluster) const;
   // False for a custom kind whose definition is not installed, or that the operator may not list.
+  // An optional kind that is missing is looked for again only after this was asked.
   virtual bool Serves(const kube::Resource&) const { return true; }
 };
 
@@ -54,6 +55,8 @@ class Informer {
   // The first list is in.
   bool synced() const { return synced_; }
   bool served() const { return served_; }
+  // Lets an optional kind that is not served be listed once more, after the back-off.
+  void Want() const { wanted_ = true; }
   const std::string& selector() const { return selector_; }
   // Returns the objects of `ns` (empty: all), and with `cluster` only those that carry its label.
   std::vector<Json> List(const std::string& ns, const std::string& cluster = "") const;
@@ -75,6 +78,7 @@ class Informer {
 
   void Run();
   Status ListOnce();
+  void WaitUntilWanted();
   void Apply(kube::WatchEvent event);
 
   // Constant after construction.
@@ -88,6 +92,7 @@ class Informer {
 
   kube::Stopper stopper_;
   std::atomic<bool> synced_{false}, served_{false};
+  mutable std::atomic<bool> wanted_{false};
   std::string version_;  // informer's thread only
   mutable std::mutex mu_;
   Store store_;  // guarded by mu_

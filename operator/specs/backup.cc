@@ -25,8 +25,7 @@ class BackupPodSpec {
                                         {"command", {"/usr/bin/borealis-backup", command}},
                                         {"securityContext", ContainerSecurity()},
                                         {"terminationMessagePolicy", "FallbackToLogsOnError"}}});
-    const Json memory = {{"memory", "256Mi"}, {"cpu", "50m"}};
-    container()["resources"] = {{"requests", memory}};
+    container()["resources"] = BackupResources();
   }
 
   Json& spec() { return spec_; }
@@ -123,6 +122,10 @@ class BackupPodSpec {
 };
 
 }  // namespace
+
+Json BackupResources() {
+  return {{"requests", {{"memory", "256Mi"}, {"cpu", "50m"}}}};
+}
 
 std::string BackupPodName(const std::string& cluster) {
   return cluster + "-backup";

@@ -9,6 +9,9 @@ namespace borealis::specs {
 
 constexpr char kBackupRole[] = "backup";
 
+// Returns the resources of its container, unless a pod template changes them.
+Json BackupResources();
+
 std::string BackupPodName(const std::string& cluster);
 std::string RestorePodName(const api::Cluster& cluster);
 

@@ -10,15 +10,15 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "common/obs/process_metrics.h"
-#include "common/tuning/vitals.h"
 #include "common/env/direct_file.h"
 #include "common/env/memory.h"
 #include "common/env/process.h"
 #include "common/env/thread.h"
 #include "common/fault/injector.h"
 #include "common/obs/http.h"
+#include "common/obs/process_metrics.h"
 #include "common/rpc/admin_server.h"
+#include "common/tuning/vitals.h"
 #include "storage-node/main/flags.h"
 #include "storage-node/main/planted_bug.h"
 #include "storage-node/mvcc/rocks_store.h"

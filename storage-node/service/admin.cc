@@ -248,12 +248,12 @@ void RegisterMemberMetrics(obs::Registry& metrics, const replica::Replica& repli
                       [disk] { return static_cast<double>(disk().disk_bytes()); });
   metrics.AddCallback("borealis_storage_disk_free_bytes", "Free space on that file system.", {},
                       [disk] { return static_cast<double>(disk().disk_free_bytes()); });
-  metrics.AddCallback("borealis_storage_voting", "1 while this member votes and serves.", {},
-                      [&replica] {
-                        const replica::ReplicaStatus status = replica.status();
-                        const bool votes = Contains(status.raft.config.config.voters, status.raft.id);
-                        return votes && status.serving ? 1.0 : 0.0;
-                      });
+  metrics.AddCallback(
+      "borealis_storage_voting", "1 while this member votes and serves.", {}, [&replica] {
+        const replica::ReplicaStatus status = replica.status();
+        const bool votes = Contains(status.raft.config.config.voters, status.raft.id);
+        return votes && status.serving ? 1.0 : 0.0;
+      });
 }
 
 void RegisterHealth(obs::HttpServer& server, const obs::Registry& metrics,

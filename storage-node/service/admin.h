@@ -12,7 +12,7 @@
 namespace borealis::v1 {
 class NodeSettings;
 class Vitals;
-}
+}  // namespace borealis::v1
 
 namespace borealis::service {
 
@@ -38,8 +38,8 @@ struct AdminOptions {
 void RegisterAdmin(rpc::AdminServer& server, env::Loop& loop, replica::Replica& replica,
                    AdminOptions options);
 
-// Adds the metrics of the member's volume and of its part in the quorum. They are read on the loop's
-// thread, and only while the replica exists.
+// Adds the metrics of the member's volume and of its part in the quorum. They are read on the
+// loop's thread, and only while the replica exists.
 void RegisterMemberMetrics(obs::Registry& metrics, const replica::Replica& replica,
                            const std::string& data_dir);
 

@@ -7,11 +7,11 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "common/obs/process_metrics.h"
 #include "common/env/process.h"
 #include "common/env/thread.h"
 #include "common/fault/injector.h"
 #include "common/obs/http.h"
+#include "common/obs/process_metrics.h"
 #include "common/rpc/admin_server.h"
 #include "writer-node/main/writer.h"
 
