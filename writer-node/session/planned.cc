@@ -241,6 +241,7 @@ sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& 
     choice->ask_ahead = false;
     return false;
   }
+  if (run.ok() && !plan->read_only) txn->ReuseSnapshot();  // it has run to its end
   // No quorum: asking for the catalog would only wait once more.
   const bool no_quorum = !run.ok() && run.sqlstate() == "57P03";
   const bool repeatable = block_.isolation() != txn::Isolation::kReadCommitted;

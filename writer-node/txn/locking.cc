@@ -115,6 +115,7 @@ Status Txn::LockTable(TableId table, LockKind mode, WaitPolicy policy, IndexId r
   locker_->NoteTable(table, mode, rows, buffer_->position(),
                      std::max(manager_->storage_->local_version(), options_.min_version));
   OnUndo([] {});  // so that a savepoint that is set next comes after the lock
+  locked_since_snapshot_ = true;
   return Status::Ok();
 }
 

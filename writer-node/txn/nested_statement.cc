@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/txn/write_buffer.h"
+
 namespace borealis::txn {
 
 NestedStatement::NestedStatement(Txn* txn, bool keeps_snapshot)
@@ -24,9 +26,11 @@ NestedStatement::NestedStatement(Txn* txn, bool keeps_snapshot)
   // A snapshot that is there already is not the inner statement's own, which therefore cannot renew
   // it.
   ++txn_.statement_;
+  ++txn_.nested_;
 }
 
 NestedStatement::~NestedStatement() {
+  --txn_.nested_;
   txn_.keep_snapshot_ = keep_snapshot_;
   txn_.outer_snapshot_ = outer_snapshot_;
   if (!txn_.active()) return;
@@ -49,6 +53,33 @@ NestedStatement::~NestedStatement() {
   txn_.snapshot_ = snapshot_;
   txn_.outer_snapshot_ =
       outer_snapshot_ ? outer_snapshot_ : snapshot_;  // keeps its versions readable
+}
+
+// In read committed a statement must see every commit that was acknowledged before it began, which
+// costs a round trip. One that reads no stored row could notice such a commit only in the catalog.
+// If its tables were all locked before the last real snapshot, no DDL that conflicts with these
+// locks has committed since. Other changes, such as GRANT, take effect when the applied stream
+// brings them, and at the latest with the client's next statement. If a lock was lost, the commit
+// fails on the table's definition, which is certified against the reused snapshot.
+bool Txn::MayReuseSnapshot() const {
+  return !has_snapshot_ && had_snapshot_ && nested_ > 0 && !locked_since_snapshot_ &&
+         options_.isolation == Isolation::kReadCommitted && !reads_past();
+}
+
+void Txn::ReuseSnapshot() {
+  if (!MayReuseSnapshot()) return;
+  snapshot_strong_ = true;
+  MoveSnapshot(std::max({snapshot_, LockVersion(), manager_->storage_->local_version()}));
+  buffer_->ResolvePending(snapshot_);
+}
+
+// The transaction's own writes hide whatever a snapshot would show. Outside a scope, a read also
+// has to wait for the locks that are queued.
+Status Txn::EnsureSnapshotFor(std::span<const Bytes> keys) {
+  const auto is_own = [this](const Bytes& key) { return buffer_->Find(key).written(); };
+  if (MayReuseSnapshot() && scopes_.open > 0 && std::ranges::all_of(keys, is_own))
+    return buffer_->status();
+  return EnsureSnapshot().status();
 }
 
 }  // namespace borealis::txn

@@ -142,6 +142,7 @@ Status Txn::TakeSnapshot() {
     snapshot_strong_ = true;
   }
   had_snapshot_ = true;
+  locked_since_snapshot_ = false;
   MoveSnapshot(std::max(snapshot_, LockVersion()));
   buffer_->ResolvePending(snapshot_);
   return Status::Ok();
@@ -212,7 +213,7 @@ Result<std::optional<Bytes>> Txn::Get(ByteView key) {
 
 Result<std::vector<std::optional<Bytes>>> Txn::MultiGet(const std::vector<Bytes>& keys,
                                                         ReadRecord record) {
-  RETURN_IF_ERROR(EnsureSnapshot().status());
+  RETURN_IF_ERROR(EnsureSnapshotFor(keys));
   std::vector<std::optional<Bytes>> out;
   while (out.size() < keys.size()) {
     ASSIGN_OR_RETURN(auto some, GetSome(std::span(keys).subspan(out.size()), record));
@@ -237,8 +238,8 @@ Result<std::vector<bool>> Txn::Exist(const std::vector<Bytes>& keys, ReadRecord 
 
 Result<std::vector<std::optional<Bytes>>> Txn::GetSome(std::span<const Bytes> keys,
                                                        ReadRecord record) {
-  RETURN_IF_ERROR(EnsureSnapshot().status());
   keys = keys.first(std::min(keys.size(), kKeysAtOnce));
+  RETURN_IF_ERROR(EnsureSnapshotFor(keys));
   std::vector<std::optional<Bytes>> out;
   out.reserve(keys.size());
   std::vector<size_t> positions;  // in `out`, of the keys that this transaction has not written

@@ -187,6 +187,9 @@ class Txn {
   // kBelowHorizon: it was held for too long (TxnManager::SnapshotLimits), and its versions are
   // going.
   Result<Version> EnsureSnapshot();
+  // Ends a nested statement that has read no stored row: if it has no snapshot, it gets one without
+  // asking the leader, where that is safe (nested_statement.cc). It must not read afterwards.
+  void ReuseSnapshot();
   // Reads at a version that another transaction has exported.
   Status UseSnapshot(Version version);
   // Makes it read-only, at the version that `version` returns when it is first needed. Null makes
@@ -376,6 +379,9 @@ class Txn {
   Status CheckSize();
   ScanPage WithOwnWrites(const ScanSpec& spec, ScanPage page) const;
   Status TakeSnapshot();
+  // nested_statement.cc
+  bool MayReuseSnapshot() const;
+  Status EnsureSnapshotFor(std::span<const Bytes> keys);
   // Whether somebody committed after the snapshot what the lock's access would lose against.
   bool IsOvertaken(const LockTable::Released& released) const {
     return has_snapshot_ && released.committed > snapshot_;
@@ -447,6 +453,8 @@ class Txn {
   // snapshot of the outermost statement, which must stay readable.
   int keep_snapshot_ = 0;
   Version outer_snapshot_;
+  int nested_ = 0;                     // how many of them are open
+  bool locked_since_snapshot_ = true;  // a table, after the last snapshot that was not reused
   // Of ask_ahead, until EnsureStrong: left after this statement began.
   storage_client::Storage::PendingVersion asked_;
 
