@@ -3,6 +3,7 @@
 
 #include "common/sql/functions_internal.h"
 #include "common/sql/types/core_types.h"
+#include "common/sql/user_types.h"
 
 namespace borealis::sql {
 namespace {
@@ -240,6 +241,11 @@ Cast FindScalarCast(const Type& from, const Type& to, CastContext context) {
   if (from.oid == to.oid) return {CastMethod::kRelabel, nullptr};
   if (const CastEntry* entry = FindCastEntry(from.oid, to.oid)) {
     return entry->context <= context ? entry->cast : Cast{};
+  }
+  // A user-defined range is held like the multirange that it is the one member of.
+  if (const TypeDefinition* range = from.definition.get();
+      range != nullptr && range->type_type == 'r' && range->partner->oid == to.oid) {
+    return context >= kE ? Cast{CastMethod::kRelabel, nullptr} : Cast{};
   }
   // Conversions through text: to a string type by assignment, from one only explicitly.
   const TypeInfo *source = FindType(from), *target = FindType(to);

@@ -1,6 +1,7 @@
 // Chooses among the overloads of a function or operator, by the rules of chapter 10 of PostgreSQL's
 // manual, and determines the types of polymorphic parameters.
 #include <algorithm>
+#include <optional>
 
 #include "common/sql/coerce.h"
 #include "common/sql/functions.h"
@@ -25,7 +26,7 @@ using Candidates = std::vector<Candidate>;
 // The types that the two families of polymorphic parameters stand for; unknown if nothing tells.
 struct Instantiation {
   Type element, compatible;
-  const RangeFamily *element_range = nullptr, *compatible_range = nullptr;
+  std::optional<RangeFamily> element_range, compatible_range;
 };
 
 bool IsElementFamily(TypeOid type) {
@@ -38,26 +39,26 @@ bool IsCompatibleFamily(TypeOid type) {
          type == oid::kAnyCompatibleMultirange;
 }
 
-// Returns the type of the family that a range or multirange parameter takes; 0 for any other.
-TypeOid RangeMember(const RangeFamily& family, TypeOid parameter) {
-  if (parameter == oid::kAnyRange || parameter == oid::kAnyCompatibleRange) return family.range;
-  const bool multi = parameter == oid::kAnyMultirange || parameter == oid::kAnyCompatibleMultirange;
-  return multi ? family.multirange : 0;
+bool IsRangeParameter(TypeOid type) {
+  return type == oid::kAnyRange || type == oid::kAnyCompatibleRange ||
+         type == oid::kAnyMultirange || type == oid::kAnyCompatibleMultirange;
 }
 
-bool IsRangeParameter(TypeOid type) {
-  return RangeMember(RangeFamilies().front(), type) != 0;
+// Returns the type of the family that a range or multirange parameter takes.
+const Type& RangeMember(const RangeFamily& family, TypeOid parameter) {
+  const bool range = parameter == oid::kAnyRange || parameter == oid::kAnyCompatibleRange;
+  return range ? family.range : family.multirange;
 }
 
 // Notes the range family of an argument, and returns its subtype; OID 0 if it does not fit.
 Type BindRange(TypeOid parameter, const Type& arg, Instantiation* out) {
-  const RangeFamily* family = FindRangeFamily(arg.oid);
-  const RangeFamily*& bound =
+  const std::optional<RangeFamily> family = FindRangeFamily(arg);
+  std::optional<RangeFamily>& bound =
       IsElementFamily(parameter) ? out->element_range : out->compatible_range;
-  if (family == nullptr || RangeMember(*family, parameter) != arg.oid) return {0, -1};
-  if (bound != nullptr && bound != family) return {0, -1};
+  if (!family || RangeMember(*family, parameter).oid != arg.oid) return {0, -1};
+  if (bound && bound->range.oid != family->range.oid) return {0, -1};
   bound = family;
-  return {family->subtype, -1};
+  return family->subtype;
 }
 
 bool IsArrayParameter(TypeOid type) {
@@ -158,7 +159,7 @@ bool Instantiate(const Candidate& candidate, ArgTypes args, Instantiation* out) 
   SqlResult<Type> common = CommonType(compatible, "");
   if (!common.ok()) return false;
   out->compatible = WithoutTypmod(std::move(common).value());
-  return out->compatible_range == nullptr || out->compatible_range->subtype == out->compatible.oid;
+  return !out->compatible_range || out->compatible_range->subtype.oid == out->compatible.oid;
 }
 
 bool IsApplicable(const Candidate& candidate, ArgTypes args) {
@@ -301,14 +302,14 @@ SqlResult<Type> ConcreteType(TypeOid declared, const Type& given, const Instanti
   if (!IsElementFamily(declared) && !IsCompatibleFamily(declared)) return Type{declared, -1};
   if (given.oid == oid::kAnyArray && IsArrayParameter(declared)) return given;
   const Type& type = IsElementFamily(declared) ? types.element : types.compatible;
-  const RangeFamily* range =
+  const std::optional<RangeFamily>& range =
       IsElementFamily(declared) ? types.element_range : types.compatible_range;
-  if (type.oid == oid::kUnknown || (IsRangeParameter(declared) && range == nullptr)) {
+  if (type.oid == oid::kUnknown || (IsRangeParameter(declared) && !range)) {
     return SqlStatus("42804",
                      "could not determine polymorphic type because input has type unknown");
   }
   if (IsArrayParameter(declared)) return ArrayType(type);
-  if (IsRangeParameter(declared)) return Type{RangeMember(*range, declared), -1};
+  if (IsRangeParameter(declared)) return RangeMember(*range, declared);
   return type;
 }
 

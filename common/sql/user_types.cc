@@ -1,8 +1,10 @@
 #include "common/sql/user_types.h"
 
 #include <algorithm>
+#include <array>
 
 #include "common/sql/expr.h"
+#include "common/sql/ranges/range.h"
 #include "common/sql/types/core_types.h"
 
 namespace borealis::sql {
@@ -136,6 +138,18 @@ Type MakeDomainType(UserTypeName name, Type base, bool not_null, std::vector<Dom
             [](const DomainCheck& a, const DomainCheck& b) { return a.name < b.name; });
   type.default_sql = std::move(default_sql);
   return FinishUserType(pair, std::move(name));
+}
+
+Type MakeRangeType(UserTypeName range, UserTypeName multirange, const Type& subtype) {
+  const auto both = std::make_shared<std::array<DefinitionPair, 2>>();
+  for (size_t i = 0; i < 2; ++i) {
+    TypeDefinition& type = (*both)[i].type;
+    DefineAsRange(&type, i == 0 ? 'r' : 'm', FindType(subtype)->align);
+    type.subtype = subtype;
+    type.partner = &(*both)[1 - i].type;
+  }
+  FinishUserType({both, &both->back()}, std::move(multirange));
+  return FinishUserType({both, &both->front()}, std::move(range));
 }
 
 Type MakeCompositeType(UserTypeName name, std::vector<RecordField> fields) {

@@ -1,4 +1,4 @@
-// Enums, domains and row types. The catalog makes their definitions from its descriptors; the
+// Enums, domains, ranges and row types. The catalog makes their definitions from its descriptors; the
 // binder makes those of anonymous records. A definition is immutable: ALTER TYPE makes a new one,
 // and new ones for the types that contain it.
 #pragma once
@@ -63,6 +63,10 @@ struct TypeDefinition : TypeInfo {
   std::vector<EnumLabel> labels;    // of an enum, in order
   std::vector<RecordField> fields;  // of a row type
 
+  // Of a range or multirange type. The partner is the other of the two, in the same allocation.
+  Type subtype;
+  const TypeDefinition* partner = nullptr;
+
   // Of a domain.
   Type base;
   bool not_null = false;
@@ -80,6 +84,8 @@ Type MakeEnumType(UserTypeName name, std::vector<EnumLabel> labels);
 // The domain has the collation of `base`.
 Type MakeDomainType(UserTypeName name, Type base, bool not_null, std::vector<DomainCheck> checks,
                     std::string default_sql);
+// Returns the range type. Requires a subtype that can be a key column.
+Type MakeRangeType(UserTypeName range, UserTypeName multirange, const Type& subtype);
 // Makes a composite type or the row type of a table.
 Type MakeCompositeType(UserTypeName name, std::vector<RecordField> fields);
 // Makes the type record with known fields.

@@ -63,6 +63,8 @@ std::string Binder::FunctionName(const parser::FunctionCall& call) {
     Fail("0A000", "cross-database references are not implemented: " + parser::NameText(call.name),
          call.location);
   }
+  // These run the query that they are given.
+  out_->code.runs |= name == "ts_stat" || (name == "ts_rewrite" && call.args.size() == 2);
   if (call.name.size() == 1) return name;
   const std::string& schema = call.name[call.name.size() - 2];
   if (std::string own = "borealis." + name; schema == "borealis" && sql::FunctionExists(own)) {

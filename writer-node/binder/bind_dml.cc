@@ -6,6 +6,7 @@
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_rules.h"
 #include "writer-node/binder/bind_triggers.h"
+#include "writer-node/binder/current_of.h"
 #include "writer-node/binder/policies.h"
 #include "writer-node/binder/view_target.h"
 #include "writer-node/binder/views.h"
@@ -58,6 +59,7 @@ void BindTargetRows(Binder& binder, const parser::ModifyStmt& statement,
     Fail("42P10", "invalid reference to FROM-clause entry for table \"" + out->alias + "\"");
   }
   if (where != nullptr) out->where = binder.BindPredicate(*where, scope, Clause::kWhere);
+  if (!statement.current_of.empty()) out->where = BindCurrentOf(binder, statement.current_of, *out);
 }
 
 std::unique_ptr<BoundModify> BindUpdateStmt(Binder& binder, const parser::UpdateStmt& update,

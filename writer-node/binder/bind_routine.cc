@@ -5,6 +5,7 @@
 
 #include "common/sql/aggregates.h"
 #include "common/sql/coerce.h"
+#include "common/sql/ranges/range.h"
 #include "common/sql/routine_runner.h"
 #include "common/sql/session_context.h"
 #include "common/sql/user_types.h"
@@ -21,20 +22,14 @@ using catalog::ParameterMode;
 using catalog::RoutineKind;
 using catalog::RoutineParameter;
 
-sql::SqlResult<sql::RoutineRunner*> RunnerOf(const sql::EvalContext& context) {
-  sql::RoutineRunner* runner = context.session != nullptr ? context.session->Routines() : nullptr;
-  if (runner == nullptr) return sql::FeatureNotSupported("a user-defined function here");
-  return runner;
-}
-
 sql::SqlStatus CallUserFunction(sql::CallInfo& call, const sql::Datum* args, size_t n,
                                 sql::Datum* out) {
-  SQL_ASSIGN_OR_RETURN(sql::RoutineRunner* const runner, RunnerOf(call.context));
+  SQL_ASSIGN_OR_RETURN(sql::RoutineRunner* const runner, sql::RunnerOf(call.context));
   return runner->Call(call, {args, n}, out);
 }
 
 sql::SqlResult<sql::TableFunctionRowsPtr> OpenUserFunction(sql::TableCall& call) {
-  SQL_ASSIGN_OR_RETURN(sql::RoutineRunner* const runner, RunnerOf(call.context));
+  SQL_ASSIGN_OR_RETURN(sql::RoutineRunner* const runner, sql::RunnerOf(call.context));
   return runner->CallForRows(call);
 }
 
@@ -218,6 +213,7 @@ std::shared_ptr<const UserFunction> FunctionOf(Binder& binder, const catalog::Ro
     f->body = builtin->body;
     f->open = builtin->open;
   }
+  if (routine->is_range_constructor()) f->body = sql::RangeConstructorBody(routine->source);
   DescribeParameters(binder.catalog_, f.get());
   std::vector<sql::TypeOid> types = f->args;
   types.push_back(f->result);

@@ -190,6 +190,7 @@ void PrepareType(Binder& binder, const sql::Type& type) {
   if (definition == nullptr) return;
   if (definition->element != 0) return PrepareType(binder, sql::ElementType(type));
   for (const sql::RecordField& field : definition->fields) PrepareType(binder, field.type);
+  PrepareType(binder, definition->subtype);
   if (!definition->is_domain()) return;
   PrepareType(binder, definition->base);
   if (definition->bound_checks.load() == nullptr) BindDomainChecks(binder, *definition);

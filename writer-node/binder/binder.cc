@@ -5,6 +5,7 @@
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/current_of.h"
 #include "writer-node/binder/guard.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/parser/parser.h"
@@ -173,6 +174,7 @@ std::unique_ptr<Statement> Binder::Finish() {
   }
   InlineCommonTables(*this);
   NoteReads();
+  if (options_.of_cursor) AddCursorKeys(out_.get());  // they need no privilege
   out_->calls_volatile = volatile_calls_ > 0;
   return std::move(out_);
 }

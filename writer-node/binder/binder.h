@@ -38,6 +38,8 @@ struct BindOptions {
   Variables* variables = nullptr;
   // Replaces calls of simple SQL functions by their bodies. Not for what is printed or stored.
   bool inline_functions = false;
+  // Adds the hidden outputs that WHERE CURRENT OF needs.
+  bool of_cursor = false;
   // Called for each expression. It may yield, and its error ends the binding. May be empty.
   std::function<sql::SqlStatus()> check_cancel = {};
 };

@@ -19,6 +19,7 @@
 #include "writer-node/binder/bound_dml.h"
 #include "writer-node/binder/bound_query.h"
 #include "writer-node/binder/code_use.h"
+#include "writer-node/binder/cursor_key.h"
 #include "writer-node/binder/privileges.h"
 
 namespace borealis::binder {
@@ -41,6 +42,7 @@ struct Statement {
   std::vector<std::string> search_path;
   bool calls_volatile = false;  // a function that must not run twice
   CodeUse code;
+  std::vector<CursorKey> cursor_keys;
   std::vector<NamedObject> names;
   catalog::SnapshotPtr catalog;  // what it was bound against
   std::vector<RequiredPrivilege> privileges;

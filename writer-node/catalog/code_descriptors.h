@@ -87,6 +87,10 @@ struct RoutineDescriptor {
     }
     return types;
   }
+  // Returns whether CREATE TYPE ... AS RANGE has made it. It is then a part of its result type.
+  bool is_range_constructor() const {
+    return language == kInternalLanguageOid && source.find("range_constructor") != source.npos;
+  }
   // Returns whether a call has an argument for the parameter. CALL has one for each output too.
   bool IsPassed(const RoutineParameter& parameter) const {
     return parameter.is_input() || kind == RoutineKind::kProcedure;

@@ -283,6 +283,7 @@ Status Ddl::Put(TypeDescriptor* type) {
   RETURN_IF_ERROR(PinRoles(type->owner, type->acl));
   RETURN_IF_ERROR(PinObject(*catalog, type->base_type_oid));
   RETURN_IF_ERROR(PinObject(*catalog, type->collation));
+  RETURN_IF_ERROR(PinObject(*catalog, type->subtype_diff));
   RETURN_IF_ERROR(MoveNames(NamesOf(old.get()), NamesOf(type)));
   // A new domain constraint is validated against the tables that use the domain: none may be added.
   const bool domain = type->kind == TypeKind::kDomain;

@@ -216,6 +216,8 @@ void Fields(V& v, TypeDescriptor*) {
   v(15, &TypeDescriptor::checks);
   v(16, &TypeDescriptor::acl);
   v(17, &TypeDescriptor::comment);
+  v(18, &TypeDescriptor::multirange);
+  v(19, &TypeDescriptor::subtype_diff);
 }
 
 template <typename V>

@@ -330,7 +330,7 @@ struct DomainCheck {
 };
 
 // pg_type.typtype. A composite type is a TableDescriptor of RelationKind::kComposite.
-enum class TypeKind : char { kEnum = 'e', kDomain = 'd' };
+enum class TypeKind : char { kEnum = 'e', kDomain = 'd', kRange = 'r', kMultirange = 'm' };
 
 struct TypeDescriptor {
   Oid oid = 0;
@@ -342,7 +342,8 @@ struct TypeDescriptor {
   Oid owner = kBootstrapRoleOid;
   TypeKind kind = TypeKind::kEnum;
   std::vector<EnumLabel> labels = {};  // of an enum, in their order
-  // Of a domain. Its checks name the value as the column `value`.
+  // Of a domain. Its checks name the value as the column `value`. The base type of a range is its
+  // subtype, and that of a multirange is its range type.
   uint32_t base_type_oid = 0;
   int32_t base_typmod = -1;
   Oid collation = 0;
@@ -351,6 +352,9 @@ struct TypeDescriptor {
   std::vector<DomainCheck> checks = {};
   Acl acl = {};
   std::string comment = {};
+  // Of a range. The function, which may be 0, is only recorded.
+  Oid multirange = 0;
+  Oid subtype_diff = 0;
   friend bool operator==(const TypeDescriptor&, const TypeDescriptor&) = default;
 };
 

@@ -55,9 +55,7 @@ ExclusionIndex::ExclusionIndex(const TableCodec& codec, const IndexDescriptor& i
   }
   ordered_ = others_.empty();
   if (others_.size() != 1 || index.columns[others_[0]].excludes_with != "&&") return;
-  const sql::TypeOid type = sql::BaseType(key_.columns()[others_[0]].type).oid;
-  const sql::RangeFamily* family = sql::FindRangeFamily(type);
-  ordered_ = family != nullptr && family->range == type;
+  ordered_ = sql::FindType(sql::BaseType(key_.columns()[others_[0]].type))->type_type == 'r';
 }
 
 bool ExclusionIndex::CanConflict(const sql::Row& values) const {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/sql/collation.h"
+#include "common/sql/ranges/range.h"
 #include "common/sql/user_types.h"
 #include "writer-node/catalog/native_extensions.h"
 
@@ -55,8 +56,26 @@ class SqlTypeBuilder {
     return type;
   }
 
-  sql::Type Build(const TypeDescriptor& type) {
-    sql::UserTypeName name{type.oid, type.array_oid, type.schema, type.name};
+  static sql::UserTypeName NameOf(const TypeDescriptor& type) {
+    return {type.oid, type.array_oid, type.schema, type.name};
+  }
+
+  // Returns none while the statement that creates or drops the two types is under way.
+  std::optional<sql::Type> BuildRange(const TypeDescriptor& type) {
+    if (type.kind == TypeKind::kMultirange) {
+      const auto family = sql::FindRangeFamily(Member(type.base_type_oid, -1, 0));
+      return family ? std::optional(family->multirange) : std::nullopt;
+    }
+    const TypePtr multirange = catalog_.FindTypeByOid(type.multirange);
+    const sql::Type subtype = Member(type.base_type_oid, -1, type.collation);
+    if (multirange == nullptr || sql::FindType(subtype) == nullptr) return std::nullopt;
+    return sql::MakeRangeType(NameOf(type), NameOf(*multirange), subtype);
+  }
+
+  std::optional<sql::Type> Build(const TypeDescriptor& type) {
+    if (type.kind == TypeKind::kRange || type.kind == TypeKind::kMultirange)
+      return BuildRange(type);
+    sql::UserTypeName name = NameOf(type);
     if (type.kind == TypeKind::kEnum) {
       std::vector<sql::EnumLabel> labels;
       for (const EnumLabel& label : type.labels)

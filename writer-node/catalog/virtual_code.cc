@@ -342,6 +342,7 @@ void ListCodeDependencies(RowMaker& rows, const DependencySink& depend) {
   const CatalogSnapshot& catalog = rows.catalog();
   for (const auto& [oid, routine] : catalog.routines()) {
     depend({kFunction, oid}, {kSchema, routine->schema_oid}, 'n');
+    if (routine->is_range_constructor()) depend({kFunction, oid}, {kType, routine->result}, 'i');
     for (const Oid used : ObjectsUsedBy(*routine)) {
       if (sql::FindFunction(used) == nullptr)
         depend({kFunction, oid}, AddressOf(catalog, used), 'n');

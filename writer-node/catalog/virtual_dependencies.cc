@@ -148,7 +148,10 @@ void AddTypeDependencies(RowMaker& rows, const TypeDescriptor& type) {
   const Address self{ObjectClass::kType, type.oid};
   Depend(rows, self, {ObjectClass::kSchema, type.schema_oid}, 'n');
   Depend(rows, {ObjectClass::kType, type.array_oid}, self, 'i');
-  Depend(rows, self, {ObjectClass::kType, type.base_type_oid}, 'n');
+  Depend(rows, self, {ObjectClass::kType, type.base_type_oid},
+         type.kind == TypeKind::kMultirange ? 'i' : 'n');
+  if (rows.catalog().FindRoutineByOid(type.subtype_diff) != nullptr)
+    Depend(rows, self, {ObjectClass::kFunction, type.subtype_diff}, 'n');
   DependOnCollation(rows, self, type.collation);
   DependOnTree(rows, self, MakeTree(TreeForm::kValue, type.base_type_oid, type.default_sql), 0, 0);
   for (const DomainCheck& check : type.checks) {

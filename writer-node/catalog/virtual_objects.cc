@@ -46,6 +46,10 @@ TypeEntry StoredTypeEntry(const CatalogSnapshot& catalog, const TypeDescriptor& 
     entry.builtin = nullptr;
     entry.table = nullptr;
     if (type.collation != 0) entry.collation = type.collation;
+  } else if (type.kind != TypeKind::kEnum) {
+    const std::optional<TypeEntry> base = FindTypeEntry(catalog, type.base_type_oid);
+    entry.category = 'R';
+    entry.align = base && base->align == 'd' ? 'd' : 'i';
   } else {
     entry.category = 'E';
     entry.length = 4;

@@ -14,6 +14,11 @@ std::array<uint32_t, 4> IoFunctionsOf(const CatalogSnapshot& catalog, const Type
   constexpr uint32_t kDomainIn = 2597, kDomainReceive = 2598;
   if (type.builtin != nullptr) return sql::TypeFunctionsOf(*type.builtin);
   if (type.type_type == 'e') return kEnumFunctions;
+  if (type.type_type == 'r' || type.type_type == 'm') {
+    const sql::BuiltinRange& like = sql::BuiltinRanges().front();
+    return sql::TypeFunctionsOf(
+        *sql::FindType(type.type_type == 'r' ? like.range : like.multirange));
+  }
   if (type.type_type != 'd') {
     const sql::TypeOid like = type.element != 0 ? sql::oid::kTextArray : sql::oid::kRecord;
     return sql::TypeFunctionsOf(*sql::FindType(like));
@@ -47,6 +52,7 @@ void AddType(RowMaker& rows, const std::optional<TypeEntry>& found) {
   const TypeDescriptor& stored = *type.stored;
   const std::string tree = MakeTree(TreeForm::kValue, stored.base_type_oid, stored.default_sql);
   rows.Privileges("typacl", stored.acl).Bool("typnotnull", stored.not_null);
+  if (stored.kind != TypeKind::kDomain) return;
   rows.Int("typbasetype", stored.base_type_oid).Int("typtypmod", stored.base_typmod);
   rows.Int("typndims", type.category == 'A' ? 1 : 0);
   rows.NonEmpty("typdefaultbin", tree).Text("typdefault", rows.Expression(tree, 0));
@@ -130,11 +136,21 @@ void PgOpclass(RowMaker& rows) {
   }
 }
 
+void AddRange(RowMaker& rows, Oid range, Oid multirange, Oid subtype) {
+  const OperatorClassEntry* order = FindOperatorClassEntry(rows.catalog(), "btree", "", subtype);
+  rows.Add().Int("rngtypid", range).Int("rngsubtype", subtype).Int("rngmultitypid", multirange);
+  rows.Int("rngsubopc", order != nullptr ? order->oid : 0);
+}
+
 void PgRange(RowMaker& rows) {
-  for (const sql::RangeFamily& family : sql::RangeFamilies()) {
-    rows.Add().Int("rngtypid", family.range).Int("rngsubtype", family.subtype);
-    rows.Int("rngmultitypid", family.multirange);
-    rows.Int("rngsubopc", FindOperatorClassEntry(rows.catalog(), "btree", "", family.subtype)->oid);
+  for (const sql::BuiltinRange& f : sql::BuiltinRanges())
+    AddRange(rows, f.range, f.multirange, f.subtype);
+  for (const auto& [oid, type] : rows.catalog().types()) {
+    if (type->kind != TypeKind::kRange) continue;
+    AddRange(rows, oid, type->multirange, type->base_type_oid);
+    const TypeEntry base = FindTypeEntry(rows.catalog(), type->base_type_oid).value_or(TypeEntry());
+    rows.Int("rngcollation", type->collation != 0 ? type->collation : base.collation);
+    rows.Int("rngsubdiff", type->subtype_diff);
   }
 }
 

@@ -115,6 +115,10 @@ SqlStatus DropRoutines(Context& c, const parser::DropRoutinesStmt& statement) {
   for (const parser::ObjectRef& ref : statement.routines) {
     const SqlResult<catalog::RoutinePtr> routine = OpenRoutine(c, ref, "DROP");
     const std::string_view state = routine.sqlstate();
+    if (routine.ok() && (*routine)->is_range_constructor()) {
+      return {"2BP01", "cannot drop " + DescribeRoutine(c, **routine) + " because " +
+                           Describe(c, {Object::Kind::kType, (*routine)->result}) + " requires it"};
+    }
     if (routine.ok()) {
       objects.push_back({Object::Kind::kRoutine, (*routine)->oid});
     } else if (!statement.if_exists || (state != "42883" && state != "42704" && state != "3F000")) {

@@ -60,7 +60,7 @@ class CodeDependentFinder {
     };
     for (const auto& [oid, routine] : catalog_.routines()) {
       if (routine->schema_oid == object_.oid || uses_it(catalog::ObjectsUsedBy(*routine)))
-        found_.push_back({{Object::Kind::kRoutine, oid}});
+        found_.push_back({{Object::Kind::kRoutine, oid}, routine->is_range_constructor()});
     }
     for (const auto& [id, other] : catalog_.tables()) {
       for (const TriggerDescriptor& trigger : other->triggers) {
@@ -119,6 +119,7 @@ class CodeDependentFinder {
       }
     }
     for (const auto& [oid, type] : catalog_.types()) {
+      if (type->subtype_diff == routine.oid) found_.push_back({{kType, oid}});
       add_if_calls(type->default_sql, nullptr, 0, {kType, oid});
       for (const catalog::DomainCheck& check : type->checks)
         add_if_calls(check.check_sql, nullptr, type->base_type_oid, {kDomainCheck, oid, check.oid});

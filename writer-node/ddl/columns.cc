@@ -77,6 +77,8 @@ int MeasureNesting(const sql::Type& type, std::map<Oid, int>* seen) {
   int inner = 0;
   if (type.definition->is_domain()) {
     inner = MeasureNesting(type.definition->base, seen);
+  } else if (type.definition->partner != nullptr) {
+    inner = MeasureNesting(type.definition->subtype, seen);
   } else if (type.definition->element != 0) {
     inner = MeasureNesting(sql::ElementType(type), seen);
   }

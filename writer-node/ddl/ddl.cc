@@ -69,6 +69,7 @@ constexpr StatementRule kStatementRules[] = {
     {StatementKind::kCreateTableAs, "CREATE TABLE AS", CallTableAs},
     {StatementKind::kRefreshView, "REFRESH MATERIALIZED VIEW",
      Call<parser::RefreshViewStmt, RefreshView>},
+    {StatementKind::kCreateRange, "CREATE TYPE", Call<parser::CreateRangeStmt, CreateRange>},
     {StatementKind::kCreateEnum, "CREATE TYPE", Call<parser::CreateEnumStmt, CreateEnum>},
     {StatementKind::kAlterEnum, "ALTER TYPE", Call<parser::AlterEnumStmt, AlterEnum>},
     {StatementKind::kCreateDomain, "CREATE DOMAIN", Call<parser::CreateDomainStmt, CreateDomain>},

@@ -173,8 +173,9 @@ class DependentFinder {
   void OfReferent(const Referent& r) {
     for (const auto& [id, table] : catalog_.tables()) InTable(r, *table);
     for (const auto& [oid, type] : catalog_.types()) {
-      if (r.Is(type->base_type_oid) || r.Is(type->collation) || r.In(type->default_sql)) {
-        Add({Kind::kType, oid});
+      if (r.Is(type->base_type_oid) || r.Is(type->collation) || r.In(type->default_sql) ||
+          r.Is(type->multirange)) {
+        Add({Kind::kType, oid}, type->kind == catalog::TypeKind::kMultirange);
       }
       for (const catalog::DomainCheck& check : type->checks) {
         if (r.In(check.check_sql)) Add({Kind::kDomainCheck, oid, check.oid});

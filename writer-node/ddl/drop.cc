@@ -50,6 +50,10 @@ Found FindRelationToDrop(Context& c, const parser::RelationName& name, ObjectKin
 
 Found FindTypeToDrop(Context& c, const parser::RelationName& name, ObjectKind kind) {
   SQL_ASSIGN_OR_RETURN(const UserType found, OpenType(c, name, kind, true));
+  if (found.type != nullptr && found.type->kind == catalog::TypeKind::kMultirange) {
+    return RequiredBy(c, "type " + c.DisplayName(found.type->schema, name.name),
+                      {Object::Kind::kType, found.type->base_type_oid});
+  }
   if (found.type != nullptr) return std::optional(Object{Object::Kind::kType, found.type->oid});
   if (found.relation == nullptr) return std::optional<Object>();
   const Object relation{Object::Kind::kRelation, found.relation->oid};

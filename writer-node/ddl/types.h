@@ -9,13 +9,14 @@ namespace borealis::ddl {
 
 SqlStatus CreateEnum(Context& c, const parser::CreateEnumStmt& statement);
 SqlStatus AlterEnum(Context& c, const parser::AlterEnumStmt& statement);
+SqlStatus CreateRange(Context& c, const parser::CreateRangeStmt& statement);
 SqlStatus CreateDomain(Context& c, const parser::CreateDomainStmt& statement);
 SqlStatus AlterDomain(Context& c, const parser::AlterDomainStmt& statement);
 SqlStatus RenameDomainConstraint(Context& c, TypeDescriptor domain, const std::string& from,
                                  const std::string& to);
 SqlStatus CreateCollation(Context& c, const parser::CreateCollationStmt& statement);
 
-// An enum or domain, or else the relation whose row type it is.
+// An enum, domain or range, or else the relation whose row type it is.
 struct UserType {
   catalog::TypePtr type;
   TablePtr relation;

@@ -60,6 +60,7 @@ enum class StatementKind : uint8_t {
   kRefreshView,
   kCreateEnum,
   kAlterEnum,
+  kCreateRange,
   kCreateDomain,
   kAlterDomain,
   kCreateComposite,

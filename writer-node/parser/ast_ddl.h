@@ -285,6 +285,14 @@ struct AlterEnumStmt final : Statement {
   bool if_not_exists = false;
 };
 
+struct CreateRangeStmt final : Statement {
+  CreateRangeStmt() : Statement(StatementKind::kCreateRange) {}
+  RelationName name;
+  ColumnDef subtype;  // has only a type and a collation
+  QualifiedName subtype_diff;
+  std::optional<RelationName> multirange;
+};
+
 struct CreateDomainStmt final : Statement {
   CreateDomainStmt() : Statement(StatementKind::kCreateDomain) {}
   RelationName name;

@@ -54,6 +54,7 @@ struct ModifyStmt : Statement {
   std::vector<CommonTable> with;
   RelationName table;
   std::string alias;
+  std::string current_of;  // the cursor of WHERE CURRENT OF
   std::vector<Target> returning;
 };
 

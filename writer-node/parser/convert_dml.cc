@@ -117,11 +117,17 @@ StatementPtr ConvertInsertStmt(Converter& converter, const ::InsertStmt* node) {
   return out;
 }
 
+ExprPtr ConvertTargetCondition(Converter& converter, const ::Node* where, ModifyStmt* out) {
+  if (where == nullptr || Tag(where) != T_CurrentOfExpr) return converter.OptionalExpression(where);
+  out->current_of = Text(As<::CurrentOfExpr>(where)->cursor_name);
+  return nullptr;
+}
+
 StatementPtr ConvertUpdateStmt(Converter& converter, const ::UpdateStmt* node) {
   auto out = StartModify<UpdateStmt>(converter, node);
   out->set = ConvertAssignments(converter, node->targetList);
   out->from = converter.ConvertFromList(node->fromClause);
-  out->where = converter.OptionalExpression(node->whereClause);
+  out->where = ConvertTargetCondition(converter, node->whereClause, out.get());
   out->returning = converter.ConvertTargets(node->returningList);
   return out;
 }
@@ -129,7 +135,7 @@ StatementPtr ConvertUpdateStmt(Converter& converter, const ::UpdateStmt* node) {
 StatementPtr ConvertDeleteStmt(Converter& converter, const ::DeleteStmt* node) {
   auto out = StartModify<DeleteStmt>(converter, node);
   out->from = converter.ConvertFromList(node->usingClause);
-  out->where = converter.OptionalExpression(node->whereClause);
+  out->where = ConvertTargetCondition(converter, node->whereClause, out.get());
   out->returning = converter.ConvertTargets(node->returningList);
   return out;
 }

@@ -399,8 +399,6 @@ const char* RareName(::NodeTag tag) {
     case T_XmlExpr:
     case T_XmlSerialize:
       return "XML";
-    case T_CurrentOfExpr:
-      return "WHERE CURRENT OF";
     case T_MultiAssignRef:
       return "UPDATE ... SET (columns) = (sub-select)";
     case T_NamedArgExpr:

@@ -1,5 +1,6 @@
 // Converts the statements that define schemas, views, types and collations.
 #include <algorithm>
+#include <set>
 #include <string>
 
 // After the C++ headers: it includes PostgreSQL's.
@@ -109,6 +110,35 @@ StatementPtr ConvertCreateEnum(const ::CreateEnumStmt* node) {
   auto out = std::make_unique<CreateEnumStmt>();
   out->name = ConvertObjectName(node->typeName);
   out->labels = ConvertStrings(node->vals);
+  return out;
+}
+
+StatementPtr ConvertCreateRange(Converter& c, const ::CreateRangeStmt* node) {
+  auto out = std::make_unique<CreateRangeStmt>();
+  out->name = ConvertObjectName(node->typeName);
+  std::set<std::string> given;
+  ForEach<::DefElem>(node->params, [&](const ::DefElem* option) {
+    const std::string name = Text(option->defname);
+    if (!given.insert(name).second)
+      Fail("42601", "conflicting or redundant options", option->location);
+    if (option->arg == nullptr || Tag(option->arg) != T_TypeName)
+      Fail("42601", "argument of " + name + " must be a name", option->location);
+    const auto* value = As<::TypeName>(option->arg);
+    if (name == "subtype") {
+      out->subtype.type = c.ConvertType(value);
+    } else if (name == "collation") {
+      out->subtype.collation = ConvertName(value->names);
+    } else if (name == "subtype_diff") {
+      out->subtype_diff = ConvertName(value->names);
+    } else if (name == "multirange_type_name") {
+      out->multirange = ConvertObjectName(value->names);
+    } else if (name == "canonical" || name == "subtype_opclass") {
+      Unsupported("the range attribute " + name, option->location);
+    } else {
+      Fail("42601", "type attribute \"" + name + "\" not recognized");
+    }
+  });
+  if (!given.contains("subtype")) Fail("42601", "type attribute \"subtype\" is required");
   return out;
 }
 
@@ -241,6 +271,8 @@ StatementPtr ConvertSchemaStatement(Converter& converter, const ::Node* node) {
       return ConvertSelectInto(converter, As<::SelectStmt>(node));
     case T_RefreshMatViewStmt:
       return ConvertRefresh(As<::RefreshMatViewStmt>(node));
+    case T_CreateRangeStmt:
+      return ConvertCreateRange(converter, As<::CreateRangeStmt>(node));
     case T_CreateEnumStmt:
       return ConvertCreateEnum(As<::CreateEnumStmt>(node));
     case T_AlterEnumStmt:

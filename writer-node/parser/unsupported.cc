@@ -96,7 +96,6 @@ constexpr Name kNames[] = {
     {T_CreateEventTrigStmt, "CREATE EVENT TRIGGER"},
     {T_CreatePLangStmt, "CREATE LANGUAGE"},
 
-    {T_CreateRangeStmt, "CREATE TYPE ... AS RANGE"},
     {T_AlterTypeStmt, "ALTER TYPE"},
     {T_RuleStmt, "CREATE RULE"},
     {T_LoadStmt, "LOAD"},

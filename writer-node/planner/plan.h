@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "writer-node/binder/code_use.h"
+#include "writer-node/binder/cursor_key.h"
 #include "writer-node/binder/privileges.h"
 #include "writer-node/planner/plan_dml.h"
 #include "writer-node/planner/plan_node.h"
@@ -205,6 +206,7 @@ struct Plan {
   // The columns for the client: those of the root, of which the first `visible` are sent.
   std::vector<OutputColumn> columns;
   size_t visible = 0;
+  std::vector<binder::CursorKey> cursor_keys;
   std::vector<sql::Type> param_types;  // $1..
   int user_params = 0;
   int total_params = 0;

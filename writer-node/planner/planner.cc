@@ -93,7 +93,9 @@ std::shared_ptr<Plan> Planner::Run() {
   FinishModifyingCtes(*this);
   const auto& outputs = modify != nullptr ? modify->returning : statement_->select->outputs;
   plan_->columns = plan_->root->columns;
-  plan_->visible = plan_->columns.size();
+  plan_->cursor_keys = statement_->cursor_keys;
+  plan_->visible =
+      plan_->cursor_keys.empty() ? plan_->columns.size() : plan_->cursor_keys[0].first_output;
   for (size_t i = 0; i < plan_->visible && i < outputs.size(); ++i) {
     plan_->columns[i].origin = {outputs[i].table_oid, outputs[i].attnum};
   }

@@ -79,6 +79,9 @@ class Host {
   virtual sql::SqlStatus FetchCursor(const std::string& name, parser::FetchDirection direction,
                                      int64_t count, QueryResult* result, const RowSink& sink) = 0;
   virtual sql::SqlStatus CloseCursor(const std::string& name) = 0;
+  // See sql::RoutineRunner.
+  virtual sql::SqlResult<sql::Datum> CursorKey(const std::string& name, uint32_t table,
+                                               uint32_t index, size_t column) = 0;
 
   // Runs `work`, and undoes all that it did if it fails.
   virtual sql::SqlStatus InSubtransaction(const Work& work) = 0;

@@ -5,6 +5,8 @@
 
 #include "common/sql/coerce.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/parser/parser.h"
+#include "writer-node/plpgsql/builtin_triggers.h"
 #include "writer-node/plpgsql/frame.h"
 #include "writer-node/plpgsql/parse.h"
 
@@ -13,21 +15,13 @@ namespace {
 
 // A session that calls more routines than this starts over. Most have a few dozen.
 constexpr size_t kInstancesMax = 2000;
+constexpr int kQueryDepthMax = 4;
 
-// Stands for suppress_redundant_updates_trigger(), the only built-in trigger function.
-SqlResult<Datum> SuppressRedundantUpdate(const executor::TriggerCall& call) {
-  if (call.old_row == nullptr || call.new_row == nullptr ||
-      (call.trigger.type & catalog::kTriggerBefore) == 0) {
-    return SqlStatus(
-        "39P01", "suppress_redundant_updates_trigger: must be called before update, for each row");
-  }
-  bool same = true;
-  for (size_t i = 0; i < call.new_row->size(); ++i) {
-    same &= !call.table->columns[i].generated_sql.empty() ||
-            sql::Identical((*call.old_row)[i], (*call.new_row)[i]);
-  }
-  return same ? Datum() : Datum::Record(nullptr, *call.new_row);
-}
+class NoVariables final : public binder::Variables {
+ public:
+  std::optional<Match> Find(const parser::QualifiedName&) override { return std::nullopt; }
+  Conflict conflict() const override { return Conflict::kError; }
+};
 
 // Reads the rows of a store, which it may own.
 class StoredRows final : public sql::TableFunctionRows {
@@ -191,8 +185,39 @@ SqlResult<sql::TableFunctionRowsPtr> Runtime::TransitionRows(bool new_rows) {
   return rows == nullptr ? sql::MakeFixedRows({}) : std::make_unique<StoredRows>(rows);
 }
 
+SqlResult<bool> Runtime::ForEachRow(std::string_view query, std::span<const sql::TypeOid> columns,
+                                    const std::function<SqlStatus(const sql::Row&)>& visit) {
+  // No routine is on the stack to count the depth of a query that passes itself.
+  if (query_depth_ >= kQueryDepthMax) return SqlStatus("54001", "stack depth limit exceeded");
+  QueryResult result;
+  const auto fits = [&] {
+    return std::ranges::equal(result.columns, columns, {}, [](const planner::OutputColumn& column) {
+      return sql::BaseType(column.type).oid;
+    });
+  };
+  const auto run = [&]() -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(std::vector<parser::ParsedStatement> parsed, parser::Parse(query));
+    if (parsed.size() != 1) return {"42P11", "cannot open multi-query plan as cursor"};
+    const auto prepared = host_->Prepare(std::string(query), std::move(parsed[0].statement));
+    NoVariables variables;
+    return host_->Run({*prepared, variables, {}, /*read_only=*/true}, &result,
+                      [&](sql::Row* row) -> SqlResult<bool> {
+                        if (!fits()) return false;
+                        SQL_RETURN_IF_ERROR(visit(*row));
+                        return true;
+                      });
+  };
+  ++query_depth_;
+  SqlStatus status = run();
+  --query_depth_;
+  if (status.ok()) return fits();
+  status.set_position(0);
+  return status;
+}
+
 SqlResult<Datum> Runtime::FireTrigger(const executor::TriggerCall& call) {
-  if (sql::FindFunction(call.trigger.function) != nullptr) return SuppressRedundantUpdate(call);
+  if (const sql::Function* builtin = sql::FindFunction(call.trigger.function))
+    return FireBuiltinTrigger(*builtin, call);
   Datum out;
   ++trigger_depth_;
   SqlStatus status = Invoke(call.trigger.function, {nullptr, {.trigger = &call}}, &out);

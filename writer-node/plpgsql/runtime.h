@@ -27,6 +27,13 @@ class Runtime final : public sql::RoutineRunner {
                       sql::Datum* out) override;
   sql::SqlResult<sql::TableFunctionRowsPtr> CallForRows(sql::TableCall& call) override;
   sql::SqlResult<sql::TableFunctionRowsPtr> TransitionRows(bool new_rows) override;
+  sql::SqlResult<bool> ForEachRow(
+      std::string_view query, std::span<const sql::TypeOid> columns,
+      const std::function<sql::SqlStatus(const sql::Row&)>& visit) override;
+  sql::SqlResult<sql::Datum> CursorKey(const std::string& cursor, uint32_t table, uint32_t index,
+                                       size_t column) override {
+    return host_->CursorKey(cursor, table, index, column);
+  }
 
   sql::SqlResult<sql::Datum> FireTrigger(const executor::TriggerCall& call);
   // Runs the call in the plan of CALL, and returns the record of its outputs, if it has any.
@@ -63,6 +70,7 @@ class Runtime final : public sql::RoutineRunner {
   std::vector<Frame*> frames_;     // of the calls that are under way, the outermost first
   uintptr_t stack_top_ = 0;        // where the outermost one began
   int trigger_depth_ = 0;
+  int query_depth_ = 0;  // of ForEachRow()
   uint32_t steps_ = 0;
 };
 

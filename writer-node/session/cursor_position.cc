@@ -46,6 +46,12 @@ sql::SqlResult<const sql::Row*> CursorPosition::StepBack() {
   return rows_.At(static_cast<size_t>(position_ - 1));
 }
 
+sql::SqlResult<const sql::Row*> CursorPosition::Current() {
+  if (position_ == 0 || position_ > read_) return static_cast<const sql::Row*>(nullptr);
+  if (!scrollable()) return &last_;
+  return rows_.At(static_cast<size_t>(position_ - 1));
+}
+
 sql::SqlStatus CursorPosition::Seek(int64_t position, const Source& source) {
   position = std::max<int64_t>(position, 0);
   if (position < position_) {

@@ -31,6 +31,8 @@ class CursorPosition {
   // Returns the number of rows given to `sink`. Fails with 55000 if it cannot go back.
   sql::SqlResult<int64_t> Fetch(parser::FetchDirection direction, int64_t count,
                                 const Source& source, const Sink& sink);
+  // Returns the row that it is positioned on; null before the first and after the last.
+  sql::SqlResult<const sql::Row*> Current();
 
  private:
   // Both move by one row and return it; null when they have left the rows.

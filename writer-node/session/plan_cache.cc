@@ -95,6 +95,8 @@ QueryPtr MakeQuery(const SharedText& text, std::shared_ptr<const parser::Stateme
   if (query->statement->kind == parser::StatementKind::kCall)
     inner = static_cast<const parser::CallStmt&>(*query->statement).select;
   if (inner != nullptr && IsPlanned(*inner)) query->inner = MakeQuery(text, inner, given_types);
+  if (query->statement->kind == parser::StatementKind::kDeclareCursor)
+    query->inner->of_cursor = true;
   return query;
 }
 
@@ -163,6 +165,7 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
   options.param_types = query->given_types;
   options.variables = query->variables;
   options.inline_functions = true;
+  options.of_cursor = query->of_cursor;
   SQL_ASSIGN_OR_RETURN(auto bound, binder::Bind(*query->statement, options));
   planner::PlannerOptions planning;
   planning.check_cancel = CancelCheckFor(scope, kPlanStepsPerCheck);
@@ -193,6 +196,7 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
     return plan;
   }
   QueryPtr own = MakeQuery((*query)->text, (*query)->statement, param_types);
+  own->of_cursor = (*query)->of_cursor;
   plan = PlanFor(own.get(), catalog, scope);
   if (plan.ok()) *query = std::move(own);
   return plan;

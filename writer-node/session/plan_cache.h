@@ -63,6 +63,8 @@ struct Query {
   std::shared_ptr<const parser::Statement> statement;  // null: an empty query
   std::vector<uint32_t> given_types;                   // of $1..; 0: inferred
 
+  bool of_cursor = false;  // its rows carry the keys for WHERE CURRENT OF
+
   // SELECT, INSERT, UPDATE, DELETE only.
   planner::PlanRef plan;
   uint64_t planned_for = 0;  // number of the newest catalog that the plan is known to stand for

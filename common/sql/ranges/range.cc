@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "common/sql/io.h"
+#include "common/sql/key.h"
 #include "common/sql/row.h"
+#include "common/sql/user_types.h"
 
 namespace borealis::sql {
 namespace {
 
-constexpr RangeFamily kRangeFamilies[] = {
+constexpr BuiltinRange kBuiltinRanges[] = {
     {"int4range", "int4multirange", 3904, 3905, 4451, 6150, oid::kInt4, true},
     {"numrange", "nummultirange", 3906, 3907, 4532, 6151, oid::kNumeric, false},
     {"tsrange", "tsmultirange", 3908, 3909, 4533, 6152, oid::kTimestamp, false},
@@ -16,6 +18,19 @@ constexpr RangeFamily kRangeFamilies[] = {
     {"daterange", "datemultirange", 3912, 3913, 4535, 6155, oid::kDate, true},
     {"int8range", "int8multirange", 3926, 3927, 4536, 6157, oid::kInt8, true},
 };
+
+// In the first byte of a stored bound: a sort key follows its value.
+constexpr uint8_t kKeyedBoundFlag = 4;
+
+// Requires finite bounds.
+int CompareBoundValues(const RangeBound& a, const RangeBound& b) {
+  return a.key.empty() ? CompareDatums(a.value, b.value) : a.key.compare(b.key);
+}
+
+RangeBound Shifted(RangeBound bound, int by) {
+  bound.side += by;
+  return bound;
+}
 
 // Rewrites a bound of a discrete range in terms of the next value.
 SqlStatus MoveToSuccessor(TypeOid subtype, RangeBound* bound) {
@@ -32,35 +47,51 @@ SqlStatus MoveToSuccessor(TypeOid subtype, RangeBound* bound) {
 
 }  // namespace
 
-std::span<const RangeFamily> RangeFamilies() {
-  return kRangeFamilies;
+std::span<const BuiltinRange> BuiltinRanges() {
+  return kBuiltinRanges;
 }
 
-const RangeFamily* FindRangeFamily(TypeOid type) {
-  for (const RangeFamily& family : kRangeFamilies) {
-    if (family.range == type || family.multirange == type) return &family;
+std::optional<RangeFamily> FindRangeFamily(const Type& type) {
+  const Type& base = BaseType(type);
+  for (const BuiltinRange& f : kBuiltinRanges) {
+    if (f.range == base.oid || f.multirange == base.oid)
+      return RangeFamily{{f.range}, {f.multirange}, {f.subtype}, f.discrete};
   }
-  return nullptr;
+  const TypeDefinitionPtr& own = base.definition;
+  if (own == nullptr || own->partner == nullptr) return std::nullopt;
+  RangeFamily family{{own->oid, -1, own},
+                     {own->partner->oid, -1, TypeDefinitionPtr(own, own->partner)},
+                     own->subtype};
+  if (own->type_type == 'm') std::swap(family.range, family.multirange);
+  const DatumKind kind = FindType(family.subtype)->kind;
+  family.keyed =
+      (kind != DatumKind::kInt && kind != DatumKind::kDouble && kind != DatumKind::kNumeric) ||
+      !IsKeyDecodable(family.subtype);
+  return family;
 }
 
 std::weak_ordering operator<=>(const RangeBound& a, const RangeBound& b) {
   if (a.infinite() || b.infinite()) {
     return (a.infinite() ? a.side : 0) <=> (b.infinite() ? b.side : 0);
   }
-  const int order = CompareDatums(a.value, b.value);
+  const int order = CompareBoundValues(a, b);
   return order != 0 ? order <=> 0 : a.side <=> b.side;
 }
 
 SqlResult<RangeSet> MakeRange(const RangeFamily& family, Range range) {
   RangeBound &lower = range.lower, &upper = range.upper;
-  if (!lower.infinite() && !upper.infinite() && CompareDatums(lower.value, upper.value) > 0) {
+  for (RangeBound* bound : {&lower, &upper}) {
+    if (family.keyed && !bound->infinite())
+      EncodeKeyColumn({family.subtype}, bound->value, &bound->key);
+  }
+  if (!lower.infinite() && !upper.infinite() && CompareBoundValues(lower, upper) > 0) {
     return SqlStatus("22000", "range lower bound must be less than or equal to range upper bound");
   }
   if (family.discrete && lower <= upper) {
     if (!lower.infinite() && !lower.inclusive()) {
-      SQL_RETURN_IF_ERROR(MoveToSuccessor(family.subtype, &lower));
+      SQL_RETURN_IF_ERROR(MoveToSuccessor(family.subtype.oid, &lower));
     }
-    if (upper.inclusive()) SQL_RETURN_IF_ERROR(MoveToSuccessor(family.subtype, &upper));
+    if (upper.inclusive()) SQL_RETURN_IF_ERROR(MoveToSuccessor(family.subtype.oid, &upper));
   }
   return lower <= upper ? RangeSet{std::move(range)} : RangeSet{};
 }
@@ -84,8 +115,12 @@ Datum RangeDatum(const RangeSet& set) {
   Bytes bytes;
   for (const Range& range : set) {
     for (const RangeBound* bound : {&range.lower, &range.upper}) {
-      PutU8(&bytes, static_cast<uint8_t>(bound->side + 1));
+      const bool keyed = !bound->key.empty();
+      PutU8(&bytes, static_cast<uint8_t>((bound->side + 1) | (keyed ? kKeyedBoundFlag : 0)));
       EncodeDatum(bound->value, &bytes);
+      if (!keyed) continue;
+      PutU32BE(&bytes, static_cast<uint32_t>(bound->key.size()));
+      bytes += bound->key;
     }
   }
   return Datum::String(bytes);
@@ -96,8 +131,11 @@ RangeSet RangesOf(const Datum& value) {
   for (ByteReader in(value.string_value()); in.left() > 0;) {
     Range range;
     for (RangeBound* bound : {&range.lower, &range.upper}) {
-      bound->side = in.U8() - 1;
+      const uint8_t head = in.U8();
+      bound->side = (head & ~kKeyedBoundFlag) - 1;
       if (!DecodeDatum(&in, &bound->value).ok()) return set;
+      if ((head & kKeyedBoundFlag) != 0) bound->key = in.Take(in.U32BE());
+      if (!in.ok()) return set;
     }
     set.push_back(std::move(range));
   }
@@ -106,7 +144,7 @@ RangeSet RangesOf(const Datum& value) {
 
 bool BoundsTouch(const RangeBound& upper, const RangeBound& lower) {
   return !upper.infinite() && !lower.infinite() && lower.side - upper.side == 1 &&
-         CompareDatums(upper.value, lower.value) == 0;
+         CompareBoundValues(upper, lower) == 0;
 }
 
 RangeSet UniteRanges(const RangeSet& a, const RangeSet& b) {
@@ -131,9 +169,9 @@ RangeSet SubtractRanges(const RangeSet& a, const RangeSet& b) {
   RangeSet gaps;
   RangeBound from = RangeBound::Lower({}, false);
   for (const Range& range : b) {
-    if (!range.lower.infinite()) gaps.push_back({from, {range.lower.value, range.lower.side - 1}});
+    if (!range.lower.infinite()) gaps.push_back({from, Shifted(range.lower, -1)});
     if (range.upper.infinite()) return IntersectRanges(a, gaps);
-    from = {range.upper.value, range.upper.side + 1};
+    from = Shifted(range.upper, 1);
   }
   gaps.push_back({from, RangeBound::Upper({}, false)});
   return IntersectRanges(a, gaps);

@@ -6,11 +6,14 @@
 #pragma once
 
 #include <compare>
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/sql/datum.h"
+#include "common/sql/functions.h"
 
 namespace borealis::sql {
 
@@ -19,21 +22,34 @@ inline constexpr TypeOid kAnyRange = 3831, kAnyMultirange = 4537, kAnyCompatible
                          kAnyCompatibleMultirange = 4538;
 }  // namespace oid
 
-// Describes a range type and its multirange type: one row of pg_range.
-struct RangeFamily {
+// Describes a built-in range type and its multirange type: one row of pg_range.
+struct BuiltinRange {
   std::string_view range_name, multirange_name;
   TypeOid range, range_array, multirange, multirange_array, subtype;
-  bool discrete;  // values are brought into the form [a,b)
+  bool discrete;
 };
-std::span<const RangeFamily> RangeFamilies();
-// Returns the family of a range or multirange type; null for any other type.
-const RangeFamily* FindRangeFamily(TypeOid type);
+std::span<const BuiltinRange> BuiltinRanges();
+
+// Describes a range type and its multirange type, built in or not.
+struct RangeFamily {
+  Type range, multirange, subtype;
+  bool discrete = false;  // values are brought into the form [a,b)
+  bool keyed = false;     // the subtype is no number, so bounds carry a sort key
+};
+// Returns the family of a range or multirange type, or of a domain over one.
+std::optional<RangeFamily> FindRangeFamily(const Type& type);
+// Sets what all range types ('r') or multirange types ('m') have in common.
+void DefineAsRange(TypeInfo* info, char type_type, char subtype_align);
+// Returns the body of a user-defined type's constructor by its source; null for any other source.
+FunctionBody RangeConstructorBody(std::string_view source);
 
 // A position among the values of the subtype. An exclusive lower bound lies just above its value
 // and an exclusive upper bound just below, so that any two bounds compare without further cases.
 struct RangeBound {
   Datum value;  // null: below (side -1) or above (side 1) all values
   int side = 0;
+  // In a keyed family, the value as an index key. Bounds then compare without knowing their type.
+  std::string key = {};
 
   static RangeBound Lower(const Datum& v, bool inclusive) {
     return {v, v.is_null() ? -1 : inclusive ? 0 : 1};

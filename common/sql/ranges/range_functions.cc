@@ -7,9 +7,17 @@ namespace borealis::sql {
 namespace {
 
 // Returns an operand as a set; an element of the subtype is the range of that one value.
-RangeSet RangeOperand(const Datum& value) {
-  if (value.kind() == DatumKind::kString) return RangesOf(value);
-  return {{RangeBound::Lower(value, true), RangeBound::Upper(value, true)}};
+SqlResult<RangeSet> RangeOperand(const CallInfo& call, const Datum* args, size_t i) {
+  if (call.function.args[i] != oid::kAnyElement) return RangesOf(args[i]);
+  const Range point{RangeBound::Lower(args[i], true), RangeBound::Upper(args[i], true)};
+  const RangeSet other = RangesOf(args[1 - i]);
+  if (other.empty() || (other[0].lower.key.empty() && other[0].upper.key.empty()))
+    return RangeSet{point};
+  // The call does not show the type of a sub-select's column.
+  if (call.args.size() <= 1 - i)
+    return FeatureNotSupported("<@ ANY or ALL over a sub-select of this range type");
+  const Type& type = call.args[1 - i]->type;  // an array in "x <@ ANY (...)"
+  return MakeRange(*FindRangeFamily(IsArrayType(type) ? ElementType(type) : type), point);
 }
 
 bool SetsOverlap(const RangeSet& a, const RangeSet& b) {
@@ -41,7 +49,9 @@ bool SetsAreAdjacent(const RangeSet& a, const RangeSet& b) {
 
 template <bool (*kHolds)(const RangeSet&, const RangeSet&)>
 SqlStatus RangePredicate(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Bool(kHolds(RangeOperand(a[0]), RangeOperand(a[1])));
+  SQL_ASSIGN_OR_RETURN(const RangeSet left, RangeOperand(call, a, 0));
+  SQL_ASSIGN_OR_RETURN(const RangeSet right, RangeOperand(call, a, 1));
+  *out = Datum::Bool(kHolds(left, right));
   return {};
 }
 
@@ -87,7 +97,7 @@ SqlStatus ConstructRange(CallInfo& call, const Datum* a, size_t n, Datum* out) {
     return SqlStatus("42601", "invalid range bound flags")
         .WithHint(R"x(Valid values are "[]", "[)", "(]", and "()".)x");
   }
-  SQL_ASSIGN_OR_RETURN(const RangeSet set, MakeRange(*FindRangeFamily(call.function.result),
+  SQL_ASSIGN_OR_RETURN(const RangeSet set, MakeRange(*FindRangeFamily(call.result),
                                                      {RangeBound::Lower(a[0], flags[0] == '['),
                                                       RangeBound::Upper(a[1], flags[1] == ']')}));
   *out = RangeDatum(set);
@@ -105,7 +115,13 @@ SqlStatus ConstructMultirange(CallInfo& call, const Datum* a, size_t n, Datum* o
   return {};
 }
 
-void AddRangeConstructors(RegistryBuilder* b, const RangeFamily& f) {
+SqlStatus ConstructMultirangeOfArray(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  const std::vector<Datum>& ranges = a[0].array_value().elements;
+  call.variadic_array = true;
+  return ConstructMultirange(call, ranges.data(), ranges.size(), out);
+}
+
+void AddRangeConstructors(RegistryBuilder* b, const BuiltinRange& f) {
   b->Add(f.range_name, {f.subtype, f.subtype}, f.range, ConstructRange).strict = false;
   b->Add(f.range_name, {f.subtype, f.subtype, oid::kText}, f.range, ConstructRange).strict = false;
   b->Add(f.multirange_name, {}, f.multirange, ConstructMultirange);
@@ -191,6 +207,12 @@ class RangeAggregate : public AggregateState {
 
 }  // namespace
 
+FunctionBody RangeConstructorBody(std::string_view source) {
+  if (source == "range_constructor2" || source == "range_constructor3") return ConstructRange;
+  if (source == "multirange_constructor2") return ConstructMultirangeOfArray;
+  return source.starts_with("multirange_constructor") ? ConstructMultirange : nullptr;
+}
+
 void AddRangeAggregates(AggregateTable* table) {
   for (const TypeOid type : {oid::kAnyRange, oid::kAnyMultirange}) {
     table->Add<RangeAggregate, false>("range_agg", {type}, oid::kAnyMultirange).keeps_values = true;
@@ -200,7 +222,7 @@ void AddRangeAggregates(AggregateTable* table) {
 
 void RegisterRangeFunctions(RegistryBuilder* b) {
   using namespace oid;
-  for (const RangeFamily& family : RangeFamilies()) AddRangeConstructors(b, family);
+  for (const BuiltinRange& family : BuiltinRanges()) AddRangeConstructors(b, family);
   AddRangeFunctions(b, kAnyRange, "range");
   AddRangeFunctions(b, kAnyMultirange, "multirange");
   b->Add("range_merge", {kAnyRange, kAnyRange}, kAnyRange, MergeRanges);

@@ -15,14 +15,14 @@ constexpr uint8_t kEmptyFlag = 1, kLowerInclusiveFlag = 2, kUpperInclusiveFlag =
                   kLowerInfiniteFlag = 8, kUpperInfiniteFlag = 16;
 
 bool IsMultirange(const Type& type) {
-  return FindRangeFamily(type.oid)->multirange == type.oid;
+  return FindType(type)->type_type == 'm';
 }
 
 // Parses a range or multirange literal.
 class RangeParser {
  public:
   RangeParser(const Type& type, std::string_view text, const IoContext& io)
-      : family_(*FindRangeFamily(type.oid)),
+      : family_(*FindRangeFamily(type)),
         multirange_(IsMultirange(type)),
         text_(text),
         rest_(text),
@@ -113,10 +113,10 @@ class RangeParser {
   }
 
   SqlResult<Datum> ReadBound(const BoundText& text) const {
-    return text ? TextInput({family_.subtype}, *text, io_) : Datum();
+    return text ? TextInput(family_.subtype, *text, io_) : Datum();
   }
 
-  const RangeFamily& family_;
+  const RangeFamily family_;
   const bool multirange_;
   const std::string_view text_;
   std::string_view rest_;
@@ -124,17 +124,20 @@ class RangeParser {
   std::vector<Literal> literals_;
 };
 
-// No value of a subtype has a quote or a backslash in its text, so none needs escaping.
-void AppendBoundText(TypeOid subtype, const RangeBound& bound, std::string* out,
+void AppendBoundText(const Type& subtype, const RangeBound& bound, std::string* out,
                      const IoContext& io) {
   if (bound.infinite()) return;
-  const std::string text = ToText({subtype}, bound.value, io);
-  *out += text.find_first_of(" ,()[]") == std::string::npos ? text : '"' + text + '"';
+  const std::string text = ToText(subtype, bound.value, io);
+  const bool quoted =
+      text.empty() || text.find_first_of(" \t\n\v\f\r,()[]\"\\") != std::string::npos;
+  if (quoted) *out += '"';
+  for (const char c : text) out->append(c == '"' || c == '\\' ? 2 : 1, c);
+  if (quoted) *out += '"';
 }
 
 void RangeOutput(const Type& type, const Datum& value, std::string* out, const IoContext& io) {
   const RangeSet set = RangesOf(value);
-  const TypeOid subtype = FindRangeFamily(type.oid)->subtype;
+  const Type subtype = FindRangeFamily(type)->subtype;
   *out += IsMultirange(type) ? "{" : set.empty() ? "empty" : "";
   for (const Range& range : set) {
     if (&range != &set.front()) *out += ',';
@@ -160,7 +163,7 @@ SqlResult<RangeSet> ReceiveOneRange(const RangeFamily& family, ByteView bytes,
     if ((flags & (kEmptyFlag | kLowerInfiniteFlag << i)) != 0) continue;
     const ByteView bound = in.Take(in.U32BE());
     if (!in.ok()) return BadBinaryRange();
-    SQL_ASSIGN_OR_RETURN(bounds[i], BinaryInput({family.subtype}, bound, io));
+    SQL_ASSIGN_OR_RETURN(bounds[i], BinaryInput(family.subtype, bound, io));
   }
   if (!in.done()) return BadBinaryRange();
   if ((flags & kEmptyFlag) != 0) return RangeSet();
@@ -173,7 +176,7 @@ SqlResult<Datum> RangeReceive(const Type& type, std::string_view bytes, const Io
   std::vector<Range> ranges;
   for (uint32_t count = IsMultirange(type) ? in.U32BE() : 1; count > 0; --count) {
     const ByteView part = in.Take(IsMultirange(type) ? in.U32BE() : bytes.size());
-    SQL_ASSIGN_OR_RETURN(const RangeSet one, ReceiveOneRange(*FindRangeFamily(type.oid), part, io));
+    SQL_ASSIGN_OR_RETURN(const RangeSet one, ReceiveOneRange(*FindRangeFamily(type), part, io));
     ranges.insert(ranges.end(), one.begin(), one.end());
   }
   if (!in.done()) return BadBinaryRange();
@@ -197,7 +200,7 @@ SqlStatus RangeSend(const Type& type, const Datum& value, std::string* out, cons
       if (bound->infinite()) continue;
       Bytes bytes;
       SQL_RETURN_IF_ERROR(
-          BinaryOutput({FindRangeFamily(type.oid)->subtype}, bound->value, &bytes, io));
+          BinaryOutput(FindRangeFamily(type)->subtype, bound->value, &bytes, io));
       PutU32BE(&one, static_cast<uint32_t>(bytes.size()));
       one += bytes;
     }
@@ -209,7 +212,7 @@ SqlStatus RangeSend(const Type& type, const Datum& value, std::string* out, cons
 
 // Orders by the bounds from left to right; a set that ends first, the empty one too, comes first.
 void AppendRangeKey(const Type& type, const Datum& value, std::string* out) {
-  const KeyColumn column{{FindRangeFamily(type.oid)->subtype}};
+  const KeyColumn column{FindRangeFamily(type)->subtype};
   for (const Range& range : RangesOf(value)) {
     for (const RangeBound* bound : {&range.lower, &range.upper}) {
       PutU8(out, static_cast<uint8_t>(bound->infinite() ? bound->side + 2 : 2));
@@ -220,17 +223,17 @@ void AppendRangeKey(const Type& type, const Datum& value, std::string* out) {
   }
 }
 
-void DefineRangeType(TypeInfo* info, char type_type, const RangeFamily& family) {
+}  // namespace
+
+void DefineAsRange(TypeInfo* info, char type_type, char subtype_align) {
   info->category = TypeCategory{'R'};
   info->type_type = type_type;
-  const bool wide = family.subtype == oid::kInt8 || family.subtype == oid::kTimestamp ||
-                    family.subtype == oid::kTimestamptz;
-  info->align = wide ? 'd' : 'i';
+  info->align = subtype_align == 'd' ? 'd' : 'i';
   info->input = [](const Type& type, std::string_view text, const IoContext& io) {
     return RangeParser(type, text, io).Parse();
   };
   info->input_is_stable = [](const Type& type, std::string_view) {
-    return FindType(FindRangeFamily(type.oid)->subtype)->input_is_stable != nullptr;
+    return FindType(BaseType(FindRangeFamily(type)->subtype))->input_is_stable != nullptr;
   };
   info->output = RangeOutput;
   info->receive = RangeReceive;
@@ -238,13 +241,13 @@ void DefineRangeType(TypeInfo* info, char type_type, const RangeFamily& family) 
   CompareByKey<AppendRangeKey>(info);
 }
 
-}  // namespace
-
 void RegisterRangeTypes(TypeBuilder* b) {
-  for (const RangeFamily& family : RangeFamilies()) {
-    DefineRangeType(&b->Add(family.range, family.range_array, family.range_name), 'r', family);
-    DefineRangeType(&b->Add(family.multirange, family.multirange_array, family.multirange_name),
-                    'm', family);
+  for (const BuiltinRange& f : BuiltinRanges()) {
+    const bool wide =
+        f.subtype == oid::kInt8 || f.subtype == oid::kTimestamp || f.subtype == oid::kTimestamptz;
+    const char align = wide ? 'd' : 'i';
+    DefineAsRange(&b->Add(f.range, f.range_array, f.range_name), 'r', align);
+    DefineAsRange(&b->Add(f.multirange, f.multirange_array, f.multirange_name), 'm', align);
   }
   const std::pair<TypeOid, std::string_view> pseudo_types[] = {
       {oid::kAnyRange, "anyrange"},

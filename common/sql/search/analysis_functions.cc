@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "common/sql/json/jsonb.h"
+#include "common/sql/search/analysis.h"
 #include "common/sql/search/call.h"
 #include "common/sql/search/match.h"
 #include "common/sql/text/ascii.h"
@@ -23,11 +24,7 @@ void AppendTsLexemes(TsAnalyzer* analyzer, std::string_view text, int* last,
 }
 
 SqlResult<Datum> TextToTsVector(const TsConfiguration& config, std::string_view text) {
-  TsAnalyzer analyzer(config);
-  std::vector<TsLexeme> lexemes;
-  int last = 0;
-  AppendTsLexemes(&analyzer, text, &last, &lexemes);
-  return MakeTsVector(std::move(lexemes));
+  return TextsToTsVector(config, {&text, 1});
 }
 
 SqlStatus ToTsVector(CallInfo& call, const Datum* a, size_t n, Datum* out) {
@@ -224,6 +221,15 @@ void AddTsInspection(RegistryBuilder* b) {
 }
 
 }  // namespace
+
+SqlResult<Datum> TextsToTsVector(const TsConfiguration& config,
+                                 std::span<const std::string_view> texts) {
+  TsAnalyzer analyzer(config);
+  std::vector<TsLexeme> lexemes;
+  int last = 0;
+  for (const std::string_view text : texts) AppendTsLexemes(&analyzer, text, &last, &lexemes);
+  return MakeTsVector(std::move(lexemes));
+}
 
 SqlResult<const TsConfiguration*> TakeTsConfiguration(CallInfo& call, const Datum** args) {
   if (!call.function.args.empty() && call.function.args[0] == oid::kRegconfig) {

@@ -28,7 +28,7 @@ TermClass ClassOf(const TermSource& source) {
   if (source.opclass.ends_with("_trgm_ops")) return TermClass::kTrigrams;
   if (base.oid == oid::kJsonb || base.oid == oid::kHstore) return TermClass::kJson;
   if (base.oid == oid::kTsvector) return TermClass::kLexemes;
-  if (FindRangeFamily(base.oid) != nullptr) return TermClass::kRanges;
+  if (FindRangeFamily(base)) return TermClass::kRanges;
   if (!IsKeyType(source.type)) return TermClass::kNone;
   return IsArrayType(base) ? TermClass::kArray : TermClass::kScalar;
 }
@@ -84,11 +84,19 @@ constexpr int kGridLevels = 16, kGridLevelBits = 4;
 // Maps a bound to the grid. The mapping keeps the order, but may merge values.
 uint64_t GridPosition(const RangeBound& bound) {
   if (bound.infinite()) return bound.side < 0 ? 0 : UINT64_MAX;
+  if (!bound.key.empty()) {
+    std::string prefix = bound.key.substr(1, 8);  // the first byte only says that it is not null
+    prefix.resize(8);
+    ByteReader in(prefix);
+    return in.U64BE();
+  }
   int64_t position = 0;
   if (bound.value.kind() == DatumKind::kInt) {
     position = bound.value.int_value();
   } else {
-    const double scaled = bound.value.numeric_value().ToDouble() * 1024;
+    const bool is_float = bound.value.kind() == DatumKind::kDouble;
+    const double scaled =
+        (is_float ? bound.value.double_value() : bound.value.numeric_value().ToDouble()) * 1024;
     position =
         std::isnan(scaled) ? INT64_MAX : static_cast<int64_t>(std::clamp(scaled, -9e18, 9e18));
   }
@@ -228,6 +236,11 @@ bool IsSearchable(const TermSource& source, std::string_view op, const Type& arg
     case TermClass::kTrigrams:
       return op == "~~" || op == "~~*" || op == "=" || op == "%";
     case TermClass::kRanges:
+      // An element lacks the sort key that places a bound in the grid.
+      if (const std::optional<RangeFamily> family = FindRangeFamily(source.type);
+          family->keyed && BaseType(argument).oid == BaseType(family->subtype).oid) {
+        return false;
+      }
       return op == "&&" || op == "@>" || op == "=";
   }
   return false;

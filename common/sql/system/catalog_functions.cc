@@ -213,6 +213,8 @@ void AddCodeFunctions(RegistryBuilder* b) {
   b->Stable("pg_get_triggerdef", {kOid, kBool}, kText, GetDefinition<DefinitionKind::kTrigger>)
       .defaults = 1;
   b->Volatile("suppress_redundant_updates_trigger", {}, oid::kTrigger, OnlyAsTrigger);
+  b->Volatile("tsvector_update_trigger", {}, oid::kTrigger, OnlyAsTrigger);
+  b->Volatile("tsvector_update_trigger_column", {}, oid::kTrigger, OnlyAsTrigger);
   b->Stable("pg_trigger_depth", {}, kInt4, TriggerDepth);
   b->Stable("row_security_active", {kRegclass}, kBool, RowSecurityActive);
   b->Volatile("pg_extension_config_dump", {kRegclass, kText}, kVoid, DumpExtensionTable);

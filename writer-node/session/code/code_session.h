@@ -83,6 +83,8 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
                              int64_t count, plpgsql::QueryResult* result,
                              const plpgsql::RowSink& sink) override;
   sql::SqlStatus CloseCursor(const std::string& name) override;
+  sql::SqlResult<sql::Datum> CursorKey(const std::string& name, uint32_t table, uint32_t index,
+                                       size_t column) override;
 
  private:
   // A role and a search path that code has run with, and the epoch that they were given.

@@ -244,7 +244,7 @@ SqlStatus CodeSession::RunPlanned(Portal* portal, plpgsql::QueryResult* result,
   for (bool more = result->returns_rows; more;) {
     SQL_ASSIGN_OR_RETURN(more, portal->run->Next(&row));
     if (!more) break;
-    row.resize(result->columns.size());
+    if (!portal->cursor) row.resize(result->columns.size());  // a cursor keeps its keys
     ++result->count;
     SQL_ASSIGN_OR_RETURN(more, sink(&row));
   }
@@ -304,11 +304,13 @@ SqlStatus CodeSession::OpenCursor(const plpgsql::QueryRun& run,
   const VariablesInUse use(run.query, &run.variables);
   if (!IsPlanned(*use.query()->statement))
     return sql::FeatureNotSupported("a cursor over a utility statement");
+  if (!std::exchange(use.query()->of_cursor, true)) run.query.ForgetPlan();
   if (run.read_only) SQL_RETURN_IF_ERROR(RequireReadOnly(use.query().get()));
   if (name->empty()) *name = "<unnamed portal " + std::to_string(++cursors_named_) + ">";
   Portal cursor;
   cursor.query = use.query();
   cursor.params = run.values;
+  cursor.cursor = true;
   // It takes all its rows now, since it may be read after this statement's snapshot has ended.
   plpgsql::QueryResult result;
   const SpillPolicy policy = session_.Spilling();
@@ -324,7 +326,6 @@ SqlStatus CodeSession::OpenCursor(const plpgsql::QueryRun& run,
   if (session_.portals_.contains(*name))
     return {"42P03", "cursor \"" + *name + "\" already in use"};
   if (session_.portals_.size() >= Session::kPortalsMax) return {"53000", "too many portals"};
-  cursor.cursor = true;
   cursor.hold = cursor.committed = options.pinned;
   cursor.created = session_.StatementTimestamp();
   cursor.position = CursorPosition(!options.scroll   ? Scroll::kWhileSmall
@@ -358,6 +359,23 @@ SqlStatus CodeSession::CloseCursor(const std::string& name) {
   if (cursor->pulling) return CursorIsRunning(name);
   session_.portals_.erase(name);
   return {};
+}
+
+sql::SqlResult<sql::Datum> CodeSession::CursorKey(const std::string& name, uint32_t table,
+                                                  uint32_t index, size_t column) {
+  SQL_ASSIGN_OR_RETURN(Portal* const cursor, session_.FindCursor(name));
+  if (cursor->pulling) return CursorIsRunning(name);
+  const std::vector<binder::CursorKey>& keys = cursor->plan->cursor_keys;
+  const auto key = std::ranges::find(keys, table, &binder::CursorKey::table);
+  if (std::ranges::count(keys, table, &binder::CursorKey::table) != 1 || key->index != index) {
+    const catalog::TablePtr target = Catalog()->FindTableByOid(table);
+    return SqlStatus("24000", "cursor \"" + name + "\" is not a simply updatable scan of table \"" +
+                                  (target != nullptr ? target->name : "") + "\"");
+  }
+  SQL_ASSIGN_OR_RETURN(const sql::Row* const row, cursor->position.Current());
+  if (row == nullptr)
+    return SqlStatus("24000", "cursor \"" + name + "\" is not positioned on a row");
+  return (*row)[key->first_output + column];
 }
 
 }  // namespace borealis::session
