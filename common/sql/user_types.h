@@ -1,6 +1,6 @@
-// Enums, domains, ranges and row types. The catalog makes their definitions from its descriptors; the
-// binder makes those of anonymous records. A definition is immutable: ALTER TYPE makes a new one,
-// and new ones for the types that contain it.
+// Enums, domains, ranges and row types. The catalog makes their definitions from its descriptors;
+// the binder makes those of anonymous records. A definition is immutable: ALTER TYPE makes a new
+// one, and new ones for the types that contain it.
 #pragma once
 
 #include <atomic>

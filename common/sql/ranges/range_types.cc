@@ -199,8 +199,7 @@ SqlStatus RangeSend(const Type& type, const Datum& value, std::string* out, cons
     for (const RangeBound* bound : {&range.lower, &range.upper}) {
       if (bound->infinite()) continue;
       Bytes bytes;
-      SQL_RETURN_IF_ERROR(
-          BinaryOutput(FindRangeFamily(type)->subtype, bound->value, &bytes, io));
+      SQL_RETURN_IF_ERROR(BinaryOutput(FindRangeFamily(type)->subtype, bound->value, &bytes, io));
       PutU32BE(&one, static_cast<uint32_t>(bytes.size()));
       one += bytes;
     }
