@@ -71,10 +71,10 @@ Status WriteReport(const std::string& path, const std::string& json) {
 
 struct Flags {
   config::Param<std::string> writers, user, password_file, database, prefix, workload, faults,
-      result_file, http_listen, tls_ca;
+      result_file, http_listen, tls_ca, script;
   config::Param<int64_t> clients, accounts, seed;
-  config::Param<env::Duration> duration;
-  config::Param<bool> drop_tables;
+  config::Param<env::Duration> duration, warmup;
+  config::Param<bool> drop_tables, measure;
 };
 
 Flags Register(config::Registry& r) {
@@ -107,14 +107,20 @@ Flags Register(config::Registry& r) {
       .tls_ca = r.String(
           {.name = "tls-ca", .description = "the CA of the writers' certificates: only TLS then"},
           ""),
+      .script = r.String({.name = "script",
+                          .description = "transactions and variables of the workload SQL, as JSON"},
+                         "", 128 << 10),
       .clients = r.Int({.name = "clients", .description = "sessions that write"}, 16, 1, 256),
       .accounts = r.Int({.name = "accounts", .description = "rows of the bank"}, 1000, 2, 1000000),
       .seed = r.Int({.name = "seed", .description = "of the clients' choices"}, 1, 0, 1 << 30),
       .duration = r.Time({.name = "duration", .description = "how long the load runs"}, seconds(60),
                          seconds(1), hours(24)),
+      .warmup = r.Time({.name = "warmup", .description = "the part of it that is not measured"},
+                       seconds(0), seconds(0), hours(24)),
       .drop_tables = r.Bool({.name = "drop-tables",
                              .description = "drop the tables at the end, unless a check failed"},
                             false),
+      .measure = r.Bool({.name = "measure", .description = "report throughput and latency"}, false),
   };
 }
 
@@ -141,6 +147,15 @@ Result<WorkloadOptions> MakeOptions(const Flags& flags) {
   options.accounts = static_cast<int>(*flags.accounts);
   options.seed = static_cast<uint64_t>(*flags.seed);
   options.duration = *flags.duration;
+  if (flags.warmup.get().count() > 0 && (!*flags.measure || *flags.warmup >= options.duration)) {
+    return InvalidArgument("--warmup needs --measure, and must be shorter than --duration");
+  }
+  if (*flags.measure) options.warmup = *flags.warmup;
+  if (!flags.script.get().empty()) {
+    Result<Script> script = ParseScript(*flags.script);
+    if (!script.ok()) return script.status().WithContext("--script");
+    options.script = *std::move(script);
+  }
   return options;
 }
 

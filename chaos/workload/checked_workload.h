@@ -44,5 +44,6 @@ std::unique_ptr<CheckedWorkload> MakeBank(WorkloadRun& run);
 std::unique_ptr<CheckedWorkload> MakeAppend(WorkloadRun& run);
 std::unique_ptr<CheckedWorkload> MakeCounter(WorkloadRun& run);
 std::unique_ptr<CheckedWorkload> MakeQueue(WorkloadRun& run);
+std::unique_ptr<CheckedWorkload> MakeScript(WorkloadRun& run);
 
 }  // namespace borealis::chaos

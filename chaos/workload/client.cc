@@ -49,6 +49,7 @@ Told TransactOnce(WorkloadRun& run, RovingSession& session, int64_t id, const st
                   const TxnBody& body) {
   const env::Duration timeout = run.options.statement_timeout;
   Connection* connection = session.Get();
+  const env::MonotonicTime began = env::SystemClock().Monotonic();
   Answer answer;
   if (connection != nullptr) answer = connection->Execute(begin, {}, timeout);
   if (answer.ok) answer = body(*connection);
@@ -56,11 +57,14 @@ Told TransactOnce(WorkloadRun& run, RovingSession& session, int64_t id, const st
   if (at_commit) answer = connection->Execute("COMMIT", {}, timeout);
   const Told told = Judge(answer, at_commit);
   run.history.Record(id, told);
+  const env::MonotonicTime ended = env::SystemClock().Monotonic();
   if (told == Told::kAcknowledged) {
-    run.gaps.Acknowledged(env::SystemClock().Monotonic());
+    run.gaps.Acknowledged(ended);
+    run.meter.Succeeded(began, ended);
     return told;
   }
   run.history.Error(answer);
+  run.meter.Failed(answer, ended);
   // Classes 57 and 08 say that this writer cannot help now.
   if (connection != nullptr &&
       (answer.lost || !connection->usable() ||

@@ -42,6 +42,7 @@ struct WorkloadRun {
   std::vector<std::string> findings;  // guarded by mu
   uint64_t anomalies = 0;             // guarded by mu
   uint64_t snapshots = 0;             // guarded by mu
+  LoadMeter meter = {};
 
   // Records a sentence about a defect. Anomaly also counts it; lost and duplicated writes have
   // counters of their own.

@@ -26,6 +26,11 @@ void History::Record(int64_t id, Told told) {
   if (told == Told::kAcknowledged) acknowledged_.push_back(id);
 }
 
+void History::Count() {
+  std::lock_guard<std::mutex> lock(mu_);
+  counted_++;
+}
+
 void History::Error(const Answer& answer) {
   std::lock_guard<std::mutex> lock(mu_);
   const std::string what = answer.ok ? answer.tag : answer.sqlstate;
@@ -43,7 +48,7 @@ int64_t History::AnyAcknowledged(uint64_t draw) const {
 
 uint64_t History::acknowledged() const {
   std::lock_guard<std::mutex> lock(mu_);
-  return acknowledged_.size();
+  return acknowledged_.size() + counted_;
 }
 
 std::unordered_map<int64_t, Told> History::transfers() const {

@@ -22,6 +22,8 @@ class History {
  public:
   // The last word of a client about a transfer. An acknowledgement is never taken back.
   void Record(int64_t id, Told told);
+  // Counts an acknowledgement that no check will ask about.
+  void Count();
   void Error(const Answer& answer);
 
   // One acknowledged transfer, drawn by `draw`; 0 while there is none. Half of the time it is one
@@ -37,6 +39,7 @@ class History {
   mutable std::mutex mu_;
   std::unordered_map<int64_t, Told> told_;  // guarded by mu_
   std::vector<int64_t> acknowledged_;       // guarded by mu_
+  uint64_t counted_ = 0;  // guarded by mu_
   std::map<std::string, uint64_t> errors_;  // guarded by mu_
 };
 

@@ -1,6 +1,7 @@
 #include "chaos/workload/workload.h"
 
 #include <algorithm>
+#include <cmath>
 #include <nlohmann/json.hpp>
 
 #include "chaos/workload/checked_workload.h"
@@ -19,7 +20,7 @@ struct WorkloadType {
   std::unique_ptr<CheckedWorkload> (*make)(WorkloadRun&);
 };
 constexpr WorkloadType kWorkloadTypes[] = {
-    {"Bank", MakeBank}, {"Append", MakeAppend}, {"Counter", MakeCounter}, {"Queue", MakeQueue}};
+    {"Bank", MakeBank}, {"Append", MakeAppend}, {"Counter", MakeCounter}, {"Queue", MakeQueue}, {"SQL", MakeScript}};
 
 void RunClient(WorkloadRun& run, CheckedWorkload& workload, int client) {
   env::SeededRandom random(run.options.seed * 1000 + static_cast<uint64_t>(client));
@@ -98,6 +99,28 @@ int64_t Milliseconds(env::Duration duration) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
 }
 
+nlohmann::json LoadJson(const LoadFigures& load) {
+  const auto rounded = [](double number) { return std::round(number * 100) / 100; };
+  uint64_t errors = 0;
+  for (const auto& [code, count] : load.errors) errors += count;
+  const auto attempts = static_cast<double>(std::max<uint64_t>(load.transactions + errors, 1));
+  return {{"transactions", load.transactions},
+          {"perSecond", rounded(load.per_second)},
+          {"meanUs", load.mean.count()},
+          {"p50Us", load.p50.count()},
+          {"p95Us", load.p95.count()},
+          {"p99Us", load.p99.count()},
+          {"errors", errors},
+          {"errorPercent", rounded(100 * static_cast<double>(errors) / attempts)},
+          {"errorsByCode", load.errors},
+          {"firstError", load.first_error}};
+}
+
+// A server's message may have been cut within a character.
+std::string ReportText(const nlohmann::json& json) {
+  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
 }  // namespace
 
 std::string WorkloadReport::ToJson() const {
@@ -123,12 +146,13 @@ std::string WorkloadReport::ToJson() const {
                                 {"atMs", Milliseconds(fault.at)},
                                 {"writeGapMs", Milliseconds(fault.write_gap)}});
   }
+  if (load) json["load"] = LoadJson(*load);
   // Kubernetes keeps only 4096 bytes of a container's termination message.
   for (const char* list : {"gaps", "findings"}) {
-    while (json.dump().size() > 4000 && !json[list].empty())
+    while (ReportText(json).size() > 4000 && !json[list].empty())
       json[list].erase(json[list].size() - 1);
   }
-  return json.dump();
+  return ReportText(json);
 }
 
 std::vector<std::string> WorkloadTypes() {
@@ -141,6 +165,9 @@ Result<WorkloadReport> RunWorkload(const WorkloadOptions& options, const Workloa
   if (options.targets.empty() || options.clients < 1 || options.accounts < 2) {
     return InvalidArgument("a workload needs a writer, a client and two accounts at least");
   }
+  if ((options.type == "SQL") == options.script.transactions.empty()) {
+    return InvalidArgument("the workload SQL needs a script, and the others take none");
+  }
   WorkloadRun run{options, {}, GapMeter({}), {}, {}, {}, 0, 0};
   std::unique_ptr<CheckedWorkload> workload;
   for (const WorkloadType& type : kWorkloadTypes) {
@@ -150,6 +177,7 @@ Result<WorkloadReport> RunWorkload(const WorkloadOptions& options, const Workloa
   RETURN_IF_ERROR(MakeTables(options, *workload));
   const env::MonotonicTime start = env::SystemClock().Monotonic();
   run.gaps.StartAt(start);
+  if (options.warmup) run.meter.MeasureBetween(start + *options.warmup, start + options.duration);
   if (events.started) events.started();
   const env::MonotonicTime end = RunLoad(run, *workload, start, events);
   if (events.verifying) events.verifying();
@@ -159,6 +187,7 @@ Result<WorkloadReport> RunWorkload(const WorkloadOptions& options, const Workloa
   report.acknowledged = run.history.acknowledged();
   report.errors = run.history.errors();
   ReportGaps(run, end, report.ran, &report);
+  if (options.warmup) report.load = run.meter.Figures(end);
   for (const auto& [id, told] : run.history.transfers()) report.in_doubt += told == Told::kInDoubt;
   ASSIGN_OR_RETURN(const std::vector<FinalTables> states, ReadFinalTables(options, *workload));
   workload->Check(states, &report);

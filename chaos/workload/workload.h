@@ -3,11 +3,14 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "chaos/sql/connection.h"
 #include "chaos/workload/gaps.h"
+#include "chaos/workload/load_meter.h"
+#include "chaos/workload/script.h"
 #include "common/env/clock.h"
 
 namespace borealis::chaos {
@@ -32,6 +35,9 @@ struct WorkloadOptions {
   env::Duration check_timeout = std::chrono::seconds(120);  // for each step of the final check
   uint64_t seed = 1;
   std::vector<PlannedFault> faults;
+  Script script;  // of the type SQL
+  // If set, the report has the figures of the load from this time of the run on.
+  std::optional<env::Duration> warmup;
 };
 
 struct FaultReport {
@@ -55,6 +61,7 @@ struct WorkloadReport {
   std::vector<FaultReport> faults;
   std::vector<std::string> findings;  // sentences about what was wrong, at most 20
   env::Duration ran{};
+  std::optional<LoadFigures> load;
 
   std::string ToJson() const;
 };
