@@ -7,6 +7,10 @@ replicas: 2
 # operator may look after the same namespace, be it with all others.
 watchNamespace: ""
 
+# The only namespaces in which the operator has rights to Secrets; they must exist. Clusters can run only there.
+# Empty: wherever it looks after clusters.
+secretNamespaces: []
+
 # The images of the operator, and of the pods that it makes.
 image:
   # Where all images come from: <registry>/borealis-operator, -storage, -writer and so on.

@@ -9,6 +9,7 @@
 #include "operator/reconcile/controller.h"
 #include "operator/reconcile/database/controllers.h"
 #include "operator/reconcile/parameters/parameters.h"
+#include "operator/reconcile/parametertest/parametertest.h"
 #include "operator/reconcile/scaling/scaling.h"
 #include "operator/reconcile/secrets/secrets.h"
 #include "operator/reconcile/security/security.h"
@@ -22,7 +23,7 @@ std::vector<Controller> Controllers(const Context& context) {
       InitdbController(context),       DatabaseController(context),
       DatabaseRoleController(context), ChaosTestController(context),
       BackupController(context),       ScheduledBackupController(context),
-      FinalBackupController(context),
+      FinalBackupController(context), ParameterTestController(context),
   };
 }
 

@@ -5,36 +5,29 @@
 namespace borealis::specs {
 namespace {
 
-std::vector<std::string> ChaosCommand(const api::ChaosTest& test, const ChaosPlan& plan) {
-  std::string writers, faults;
+std::vector<std::string> ChaosCommand(const WorkloadJobSpec& job, const ChaosPlan& plan) {
+  std::string writers;
   for (const std::string& writer : plan.writers) {
     writers +=
         (writers.empty() ? "" : ",") + writer + "=" + writer + ":" + std::to_string(kSqlPort);
   }
-  for (const api::Fault& fault : test.faults) {
-    faults += (faults.empty() ? "" : ",") + std::to_string(fault.at_seconds) + "s:" + fault.name;
-  }
-  // Tables of an earlier test stay untouched.
-  const std::string prefix = "chaos_" + HashOf(test.uid).substr(0, 8);
   std::vector<std::string> command = {"/usr/bin/borealis-chaos",
                                       "--writers=" + writers,
                                       "--password-file=/etc/borealis/superuser/password",
-                                      "--workload=" + test.workload,
-                                      "--clients=" + std::to_string(test.clients),
-                                      "--accounts=" + std::to_string(test.accounts),
-                                      "--duration=" + std::to_string(test.duration_seconds) + "s",
-                                      "--table-prefix=" + prefix,
+                                      "--workload=" + job.type,
+ "--clients=" + std::to_string(job.clients),
+ "--duration=" + std::to_string(job.seconds) + "s",
+ "--table-prefix=" + job.table_prefix,
                                       "--http-listen=" + Listen(kHttpPort),
                                       "--result-file=/dev/termination-log"};
-  if (!faults.empty()) command.push_back("--faults=" + faults);
-  if (test.generated) command.emplace_back("--drop-tables");  // They would pile up.
+  command.insert(command.end(), job.flags.begin(), job.flags.end());
   return command;
 }
 
 // A ResourceQuota refuses a pod that leaves out what it counts. The writers were admitted, so the
 // workload names what they name.
-Json ChaosResources(const api::ChaosTest& test, const api::Cluster& cluster) {
-  if (!test.resources.is_null()) return test.resources;
+Json ChaosResources(const WorkloadJobSpec& job, const api::Cluster& cluster) {
+  if (!job.resources.is_null()) return job.resources;
   Json resources = {{"requests", {{"cpu", "50m"}, {"memory", "64Mi"}}}};
   const Json& limits = cluster.At("/writers/resources/limits");
   if (limits.is_object()) resources["limits"] = limits;
@@ -64,12 +57,33 @@ Json ChaosRun(const Json& source, const std::string& name, const std::string& cl
 
 Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const ChaosPlan& plan,
               const Images& images) {
+  WorkloadJobSpec job{.name = ChaosJobName(test),
+                      .label = {kChaosTestLabel, test.name},
+                      .owner_references = OwnerReferences("ChaosTest", test.name, test.uid),
+                      .type = test.workload,
+                      .clients = test.clients,
+                      .seconds = test.duration_seconds,
+                      // Tables of an earlier test stay untouched.
+                      .table_prefix = "chaos_" + HashOf(test.uid).substr(0, 8),
+                      .flags = {"--accounts=" + std::to_string(test.accounts)},
+                      .resources = test.resources};
+  std::string faults;
+  for (const api::Fault& fault : test.faults) {
+    faults += (faults.empty() ? "" : ",") + std::to_string(fault.at_seconds) + "s:" + fault.name;
+  }
+  if (!faults.empty()) job.flags.push_back("--faults=" + faults);
+  if (test.generated) job.flags.emplace_back("--drop-tables");  // They would pile up.
+  return WorkloadJob(job, cluster, plan, images);
+}
+
+Json WorkloadJob(const WorkloadJobSpec& job, const api::Cluster& cluster, const ChaosPlan& plan,
+                 const Images& images) {
   Json probe = HttpProbe("/readyz", 0, 1, 1);
   Json container = {{"name", "chaos"},
                     {"image", images.chaos},
                     {"imagePullPolicy", images.pull_policy},
-                    {"command", ChaosCommand(test, plan)},
-                    {"resources", ChaosResources(test, cluster)},
+                    {"command", ChaosCommand(job, plan)},
+                    {"resources", ChaosResources(job, cluster)},
                     {"securityContext", ContainerSecurity()},
                     {"readinessProbe", std::move(probe)},
                     {"terminationMessagePolicy", "FallbackToLogsOnError"},
@@ -90,9 +104,9 @@ Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const Cha
                     {"secret",
                      {{"secretName", SecretName(cluster)},
                       {"items", Json::array({{{"key", "password"}, {"path", "password"}}})}}}}});
-  Json metadata = Metadata(cluster, ChaosJobName(test), "chaos", false);
-  metadata["labels"][kChaosTestLabel] = test.name;
-  metadata["ownerReferences"] = OwnerReferences("ChaosTest", test.name, test.uid);
+  Json metadata = Metadata(cluster, job.name, "chaos", false);
+  metadata["labels"][job.label.first] = job.label.second;
+  metadata["ownerReferences"] = job.owner_references;
   Json pod_metadata = {{"labels", metadata["labels"]}};
   if (metadata.contains("annotations")) pod_metadata["annotations"] = metadata["annotations"];
   return {{"apiVersion", "batch/v1"},
@@ -100,7 +114,7 @@ Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const Cha
           {"metadata", std::move(metadata)},
           {"spec",
            {{"backoffLimit", 0},
-            {"activeDeadlineSeconds", test.duration_seconds + 300},
+            {"activeDeadlineSeconds", job.seconds + 300},
             {"template", {{"metadata", std::move(pod_metadata)}, {"spec", std::move(pod)}}}}}};
 }
 

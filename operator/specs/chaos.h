@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "operator/api/chaostest.h"
@@ -16,6 +17,22 @@ struct ChaosPlan {
   std::vector<std::string> writers;  // pod names
   bool assigned_uids = false;
 };
+
+// A Job of borealis-chaos against the writers of a cluster.
+struct WorkloadJobSpec {
+  std::string name;
+  std::pair<std::string, std::string> label;  // names the owner, on the Job and its pod
+  Json owner_references;
+  std::string type;
+  int clients = 0;
+  int seconds = 0;
+  std::string table_prefix;
+  std::vector<std::string> flags = {};  // further ones
+  Json resources = nullptr;             // null: the default
+};
+Json WorkloadJob(const WorkloadJobSpec& job, const api::Cluster& cluster, const ChaosPlan& plan,
+                 const Images& images);
+
 Json ChaosJob(const api::ChaosTest& test, const api::Cluster& cluster, const ChaosPlan& plan,
               const Images& images);
 std::string ChaosJobName(const api::ChaosTest& test);

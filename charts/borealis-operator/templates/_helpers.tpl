@@ -24,6 +24,12 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- end }}
 
+{{- define "borealis.secretRules" -}}
+- apiGroups: [""]
+  resources: [secrets]
+  verbs: [get, list, watch, create, patch]
+{{- end }}
+
 {{- /* What the operator does in a namespace that it looks after, and no more: it deletes no volume claim and no Secret. */ -}}
 {{- define "borealis.rules" -}}
 - apiGroups: [borealisdb.io]
@@ -61,9 +67,9 @@ subjects:
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get, list, watch, create, update, patch]
-- apiGroups: [""]
-  resources: [secrets]
-  verbs: [get, list, watch, create, patch]
+{{- if not .Values.secretNamespaces }}
+{{ include "borealis.secretRules" . }}
+{{- end }}
 {{- /* The autoscaler sets replicas; Database and DatabaseRole get a finalizer. */}}
 - apiGroups: [borealisdb.io]
   resources: [multimasterclusters, databases/status, databaseroles/status]
@@ -74,6 +80,16 @@ subjects:
 - apiGroups: [borealisdb.io]
   resources: [parametergroups]
   verbs: [get, list, watch]
+- apiGroups: [borealisdb.io]
+  resources: [parametertests]
+  verbs: [get, list, watch]
+- apiGroups: [borealisdb.io]
+  resources: [parametertests/status]
+  verbs: [patch]
+{{- /* The clone of a ParameterTest. */}}
+- apiGroups: [borealisdb.io]
+  resources: [multimasterclusters]
+  verbs: [create, delete]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, list, watch, create, update, patch, delete]

@@ -42,6 +42,9 @@ spec:
             {{- range $version, $images := .Values.releases }}
             - --release={{ $version }}={{ $images.storage }},{{ $images.writer }}
             {{- end }}
+            {{- with .Values.secretNamespaces }}
+            - --secret-namespaces={{ join "," . }}
+            {{- end }}
             {{- with .Values.watchNamespace }}
             - --namespace={{ . }}
             {{- end }}

@@ -89,3 +89,29 @@ roleRef:
   name: borealis-operator
 {{ include "borealis.subjects" . }}
 {{- end }}
+{{- if and .Values.watchNamespace .Values.secretNamespaces }}
+{{- fail "watchNamespace confines the rights to Secrets already: remove secretNamespaces" }}
+{{- end }}
+{{- range .Values.secretNamespaces }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: borealis-operator-secrets
+  namespace: {{ . | quote }}
+  labels: {{- include "borealis.labels" $ | nindent 4 }}
+rules:
+  {{- include "borealis.secretRules" $ | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: borealis-operator-secrets
+  namespace: {{ . | quote }}
+  labels: {{- include "borealis.labels" $ | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: borealis-operator-secrets
+{{ include "borealis.subjects" $ }}
+{{- end }}

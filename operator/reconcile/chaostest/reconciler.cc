@@ -5,16 +5,12 @@
 #include <memory>
 
 #include "operator/reconcile/chaostest/test_run.h"
-#include "operator/reconcile/pod_view.h"
+#include "operator/reconcile/chaostest/workload_job.h"
 
 namespace borealis::reconcile {
 namespace {
 
-Next Finish(TestRun& t, const Json& terminated) {
-  const std::string text = kube::TextAt(terminated, {"message"});
-  if (kube::IntAt(terminated, {"exitCode"}, -1) != 0) {
-    return t.Say("Error", "the workload could not run: " + text.substr(0, 500));
-  }
+Next Finish(TestRun& t, const std::string& text) {
   Json report = Json::parse(text, nullptr, false);
   const Verdict verdict = Judge(t.test, report, kube::At(t.object, {"status", "faults"}));
   if (report.is_object()) {
@@ -25,27 +21,13 @@ Next Finish(TestRun& t, const Json& terminated) {
 }
 
 Next Watch(TestRun& t, const Json& job) {
-  Json pod;
-  for (Json& candidate : t.context.reader.OfCluster(kube::Pods(), t.test.ns, t.test.cluster)) {
-    const Json& owners = kube::At(candidate, {"metadata", "ownerReferences"});
-    if (!owners.empty() && kube::TextAt(owners[0], {"uid"}) == kube::Uid(job)) pod = candidate;
-  }
-  // A sidecar may stand before the workload's container.
-  for (const Json& container : kube::At(pod, {"status", "containerStatuses"})) {
-    const Json& terminated = kube::At(container, {"state", "terminated"});
-    if (kube::TextAt(container, {"name"}) == "chaos" && terminated.is_object()) {
-      return Finish(t, terminated);
-    }
-  }
-  const Json& failed = ConditionOf(job, "Failed");
-  if (kube::TextAt(failed, {"status"}) == "True") {
-    return t.Say("Error", "the Job ended without a report: " + kube::TextAt(failed, {"message"}));
-  }
+  const WorkloadState state = ReadWorkloadJob(t.context, job, t.test.cluster);
+  if (!state.failure.empty()) return t.Say("Error", state.failure);
+  if (state.ended) return Finish(t, state.report);
   if (kube::TextAt(t.object, {"status", "startedAt"}).empty()) {
-    if (!PodReady(pod)) {
-      const std::string obstacle = PodView(pod).unschedulable() + PodView(pod).start_failure();
-      return t.Say("Running", obstacle.empty() ? "the workload is getting ready"
-                                               : "the workload cannot start: " + obstacle);
+    if (!state.running) {
+      return t.Say("Running", state.obstacle.empty() ? "the workload is getting ready"
+                                               : "the workload cannot start: " + state.obstacle);
     }
     const Status started = t.Patch({{"phase", "Running"},
                                     {"message", "the workload runs"},
@@ -74,18 +56,6 @@ std::string OtherActiveTest(const TestRun& t) {
   return "";
 }
 
-// The Job controller would only retry a refused pod until the Job's deadline, and say so in events.
-Status CreateJob(TestRun& t, const Json& job) {
-  Json pod = job["spec"]["template"];
-  pod.update({{"apiVersion", "v1"}, {"kind", "Pod"}});
-  pod["metadata"].update({{"name", kube::Name(job)}, {"namespace", t.test.ns}});
-  Status status = t.context.api.DryRunCreate(kube::Pods(), pod);
-  if (status.ok() || status.code() == Code::kAlreadyExists) {
-    status = t.context.api.Create(kube::Jobs(), job).status();
-  }
-  return status.code() == Code::kAlreadyExists ? Status::Ok() : status;
-}
-
 Next Begin(TestRun& t) {
   if (t.test.suspend) return t.Say("Pending", "suspended", 3600);
   const Json cluster_json =
@@ -107,11 +77,9 @@ Next Begin(TestRun& t) {
   if (const std::string other = waits ? OtherActiveTest(t) : ""; !other.empty()) {
     return t.Say("Pending", "waiting until the ChaosTest " + other + " has ended");
   }
-  specs::ChaosPlan plan{{}, t.context.assigned_uids};
-  const int64_t writers =
-      kube::IntAt(cluster_json, {"status", "writers", "desired"}, cluster->writers);
-  for (int n = 0; n < writers; ++n) plan.writers.push_back(specs::WriterName(*cluster, n));
-  const Status made = CreateJob(t, specs::ChaosJob(t.test, *cluster, plan, t.context.images));
+  const specs::ChaosPlan plan = PlanWorkload(t.context, cluster_json, *cluster);
+  const Status made =
+      CreateWorkloadJob(t.context, specs::ChaosJob(t.test, *cluster, plan, t.context.images));
   if (made.code() == Code::kUnauthenticated || made.code() == Code::kInvalidArgument) {
     return t.Say("Pending", "the workload's pod is refused: " + made.message(), 10);
   }
@@ -170,8 +138,7 @@ Next ChaosTestReconciler::Reconcile(const std::string& ns, const std::string& na
     const bool started = !kube::TextAt(object, {"status", "startedAt"}).empty();
     return started ? t.Say("Error", "the Job was deleted while the workload ran") : Begin(t);
   }
-  const Json& owners = kube::At(job, {"metadata", "ownerReferences"});
-  if (owners.empty() || kube::TextAt(owners[0], {"uid"}) != t.test.uid) {
+  if (!IsOwnedBy(job, t.test.uid)) {
     return t.Say("Pending", "waiting until the Job of an earlier test of this name is gone", 1);
   }
   return Watch(t, job);

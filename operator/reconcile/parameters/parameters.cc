@@ -30,17 +30,9 @@ Status AddParameters(const Json& given, std::map<std::string, std::string>* valu
 }
 
 Result<nodes::ParameterSet> WantedParameters(const Run& run) {
-  std::map<std::string, std::string> values;
-  const Json& name = run.cluster.At("/parameters/groupRef/name");
-  if (!name.is_null()) {
-    const Json group =
-        run.context.reader.Get(ParameterGroups(), run.cluster.ns, name.get<std::string>());
-    if (group.is_null())
-      return InvalidArgument("the ParameterGroup " + name.get<std::string>() + " does not exist");
-    RETURN_IF_ERROR(AddParameters(kube::At(group, {"spec", "parameters"}), &values));
-  }
-  RETURN_IF_ERROR(AddParameters(run.cluster.At("/options"), &values));
-  return MakeParameterSet(std::move(values));
+  const std::string group = kube::TextAt(run.cluster.At("/parameters/groupRef"), {"name"});
+  return ResolveParameters(run.context, run.cluster.ns, group,
+                           std::vector<Json>(1, run.cluster.At("/options")));
 }
 
 // Asks a writer and a member, so that the set is checked by the very programs that will get it.
@@ -223,6 +215,19 @@ std::vector<Reference> ParameterReferences(const Json& cluster) {
 }
 
 }  // namespace
+
+Result<nodes::ParameterSet> ResolveParameters(const Context& context, const std::string& ns,
+                                              const std::string& group,
+                                              const std::vector<Json>& options) {
+  std::map<std::string, std::string> values;
+  if (!group.empty()) {
+    const Json object = context.reader.Get(ParameterGroups(), ns, group);
+    if (object.is_null()) return InvalidArgument("the ParameterGroup " + group + " does not exist");
+    RETURN_IF_ERROR(AddParameters(kube::At(object, {"spec", "parameters"}), &values));
+  }
+  for (const Json& given : options) RETURN_IF_ERROR(AddParameters(given, &values));
+  return MakeParameterSet(std::move(values));
+}
 
 const kube::Resource& ParameterGroups() {
   static const kube::Resource resource{api::kGroup, "v1alpha1", "parametergroups",
