@@ -1,5 +1,6 @@
 #include "common/rpc/admin_client.h"
 
+#include <grpc/grpc.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/security/credentials.h>
@@ -7,6 +8,7 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 
 #include "common/env/clock.h"
@@ -69,11 +71,19 @@ struct AdminClient::Impl {
     grpc::ByteBuffer response;
   };
 
-  // Requires mu.
+  // These require mu.
+  void DropUnused();
   std::shared_ptr<Connection> Connect(const std::string& target);
   void Retire(const std::shared_ptr<Connection>& connection);
   void Finish(std::shared_ptr<Call> call);
 
+  // Keeps gRPC from shutting down whenever the last channel goes.
+  struct Library {
+    Library() { grpc_init(); }
+    ~Library() { grpc_shutdown(); }
+  };
+
+  std::optional<Library> library;  // guarded by mu; from the first channel on
   CredentialsOf credentials_of;
   std::mutex mu;
   std::condition_variable changed;
@@ -86,8 +96,7 @@ struct AdminClient::Impl {
   size_t unfinished = 0;                             // guarded by mu: `running` and those after it
 };
 
-std::shared_ptr<AdminClient::Impl::Connection> AdminClient::Impl::Connect(
-    const std::string& target) {
+void AdminClient::Impl::DropUnused() {
   const env::MonotonicTime now = env::SystemClock().Monotonic();
   std::erase_if(retired, [](const auto& connection) { return connection.use_count() == 1; });
   std::erase_if(connections, [&](const auto& entry) {
@@ -95,6 +104,12 @@ std::shared_ptr<AdminClient::Impl::Connection> AdminClient::Impl::Connect(
     if (unused) Retire(entry.second);
     return unused;
   });
+}
+
+std::shared_ptr<AdminClient::Impl::Connection> AdminClient::Impl::Connect(
+    const std::string& target) {
+  if (!library) library.emplace();
+  DropUnused();
   std::shared_ptr<const tls::Material> material;
   if (const auto credentials = credentials_of(target)) material = credentials->current();
   std::shared_ptr<Connection>& connection = connections[target];
@@ -107,7 +122,7 @@ std::shared_ptr<AdminClient::Impl::Connection> AdminClient::Impl::Connect(
     args.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kReconnectMaxMs);
     args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-    // The operator keeps a channel to every pod, and its messages are small.
+    // The operator may have a channel to many pods, and its messages are small.
     args.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
     args.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
     args.SetInt(GRPC_ARG_TCP_READ_CHUNK_SIZE, kReadChunkBytes);
@@ -121,7 +136,7 @@ std::shared_ptr<AdminClient::Impl::Connection> AdminClient::Impl::Connect(
         args);
     connection->stub = std::make_unique<grpc::GenericStub>(connection->channel);
   }
-  connection->used = now;
+  connection->used = env::SystemClock().Monotonic();
   return connection;
 }
 
@@ -161,6 +176,11 @@ AdminClient::~AdminClient() {
   impl_->stopping = true;
   for (const auto& call : impl_->running) call->context.TryCancel();
   impl_->changed.wait(lock, [this] { return impl_->unfinished == 0; });
+}
+
+void AdminClient::DropUnused() {
+  std::lock_guard lock(impl_->mu);
+  impl_->DropUnused();
 }
 
 void AdminClient::CallRawAsync(const std::string& target, const std::string& method,

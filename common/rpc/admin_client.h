@@ -46,6 +46,9 @@ class AdminClient {
   void CallRawAsync(const std::string& target, const std::string& method, std::string request,
                     env::Duration timeout, std::function<void(Result<std::string>)> done);
 
+  // Closes the connections that have been unused for a while, as each call does too.
+  void DropUnused();
+
  private:
   template <typename Response>
   static Result<Response> Parse(const std::string& target, Result<std::string> raw) {

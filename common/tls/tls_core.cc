@@ -68,6 +68,12 @@ TlsCore::TlsCore(std::unique_ptr<env::Stream> below, std::shared_ptr<const Mater
   } else {
     SSL_set_connect_state(ssl_.get());
   }
+  if (options_.release_buffers) SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
+  if (!server && !options_.protocol.empty()) {
+    const std::string list = static_cast<char>(options_.protocol.size()) + options_.protocol;
+    BOREALIS_CHECK(SSL_set_alpn_protos(ssl_.get(), reinterpret_cast<const uint8_t*>(list.data()),
+                                       static_cast<unsigned>(list.size())) == 0);
+  }
   // A handshake's buffer is small: many may be half-open.
   in_.resize(std::min<size_t>(options_.read_bytes, 4096));
   if (options_.stats != nullptr) ++options_.stats->handshaking;

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <memory>
+#include <string>
 
 #include "common/env/net.h"
 #include "common/tls/credentials.h"
@@ -22,6 +23,9 @@ struct StreamOptions {
   // much at most.
   size_t read_bytes = 64 << 10;
   Stats* stats = nullptr;  // outlives the streams
+  std::string protocol = {};  // that a client offers by ALPN; empty: none
+  // Frees OpenSSL's record buffers between records: for many streams with little traffic.
+  bool release_buffers = false;
 };
 
 // Runs the handshake and then `done`, once, never inside the call, with a stream that is ready; or

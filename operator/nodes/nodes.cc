@@ -7,6 +7,7 @@
 #include "common/rpc/admin_client.h"
 #include "operator/nodes/credentials.h"
 #include "operator/nodes/heartbeats.h"
+#include "operator/nodes/poller.h"
 #include "proto/admin.pb.h"
 #include "proto/fault.pb.h"
 
@@ -79,7 +80,7 @@ class GrpcNodes final : public Nodes {
     }
     wake_.notify_all();
     thread_.Join();
-    client_.reset();  // ends and awaits running calls, which use beats_
+    poller_.reset();  // its calls use beats_
   }
 
   void SetTargets(const std::string& group, std::map<std::string, Target> targets) override {
@@ -206,17 +207,27 @@ class GrpcNodes final : public Nodes {
     while (!stopping_) {
       lock.unlock();
       beats_.Tick();
+      client_->DropUnused();
       lock.lock();
       wake_.wait_for(lock, kTickEvery, [this] { return stopping_; });
     }
   }
 
+  template <typename Response, typename Done>
+  void Poll(const Target& target, Done done) {
+    const CredentialsByAddress::Pointer credentials = credentials_.For(target.address);
+    poller_->Call(target.address, credentials == nullptr ? nullptr : credentials->current(),
+                  Method(target.role, "Status"), kBeatTimeout,
+                  [done = std::move(done)](const std::optional<Bytes>& bytes) {
+                    Response response;
+                    done(bytes && response.ParseFromString(*bytes) ? &response : nullptr);
+                  });
+  }
+
   void Ask(const Target& target, Heartbeats::Answer done) {
     if (target.role == Role::kStorage) {
-      client_->CallAsync<v1::StorageStatusRequest, v1::StorageStatusResponse>(
-          target.address, Method(target.role, "Status"), {}, kBeatTimeout,
-          [done = std::move(done)](Result<v1::StorageStatusResponse> answer) {
-            if (!answer.ok()) return done(std::nullopt);
+      Poll<v1::StorageStatusResponse>(target, [done = std::move(done)](const v1::StorageStatusResponse* answer) {
+            if (answer == nullptr) return done(std::nullopt);
             Beat beat;
             beat.cluster_id = answer->cluster_id();
             beat.node = std::to_string(answer->member_id());
@@ -242,10 +253,8 @@ class GrpcNodes final : public Nodes {
           });
       return;
     }
-    client_->CallAsync<v1::WriterStatusRequest, v1::WriterStatusResponse>(
-        target.address, Method(target.role, "Status"), {}, kBeatTimeout,
-        [done = std::move(done)](Result<v1::WriterStatusResponse> answer) {
-          if (!answer.ok()) return done(std::nullopt);
+    Poll<v1::WriterStatusResponse>(target, [done = std::move(done)](const v1::WriterStatusResponse* answer) {
+          if (answer == nullptr) return done(std::nullopt);
           Beat beat;
           beat.cluster_id = answer->cluster_id();
           beat.node = answer->name();
@@ -264,6 +273,7 @@ class GrpcNodes final : public Nodes {
   CredentialsByAddress credentials_;
   std::unique_ptr<rpc::AdminClient> client_;
   Heartbeats beats_;
+  std::unique_ptr<Poller> poller_ = std::make_unique<Poller>();
   std::mutex mu_;
   std::condition_variable wake_;
   bool stopping_ = false;  // guarded by mu_
