@@ -40,9 +40,11 @@ struct ClientOptions {
   // Asked every 100 ms while a call waits; on true its connection is closed. The argument says
   // whether the call writes.
   std::function<bool(bool writes)> abandon = {};
-  // A watch on which nothing comes for so long (bookmarks come about every minute) is broken.
+  // A watch on which nothing comes for so long is broken.
   std::chrono::seconds silence_timeout{150};
-  int watch_seconds = 600;  // the server ends a watch after half of this to all of it
+  // The server ends a watch after half of this to all of it. It is below silence_timeout, because a
+  // kind without changes may get no bookmarks either.
+  int watch_seconds = 140;
   int throttled_tries = 4;  // at most, of a call that is answered 429 (Retry-After is kept)
   std::string user_agent = "borealis-operator";
 };

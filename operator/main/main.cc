@@ -7,6 +7,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <set>
+#include <sstream>
 
 #include "common/config/config.h"
 #include "common/env/loop.h"
@@ -28,7 +30,7 @@ constexpr std::chrono::milliseconds kElectAgain{300};  // after a failure
 constexpr std::chrono::seconds kElectCallMax{2};
 
 struct Flags {
-  config::Param<std::string> ns, kubeconfig, http_listen, storage, writer, chaos, pull_policy,
+  config::Param<std::string> ns, secret_namespaces, kubeconfig, http_listen, storage, writer, chaos, pull_policy,
       level, identity;
   config::Param<bool> leader_election, check_writers;
   tls::Flags tls;
@@ -37,6 +39,8 @@ struct Flags {
 Flags Register(config::Registry& r) {
   return Flags{
       .ns = r.String({.name = "namespace", .description = "watch this one only; empty: all"}, ""),
+      .secret_namespaces = r.String(
+          {.name = "secret-namespaces", .description = "watch Secrets only in these, as a,b"}, ""),
       .kubeconfig = r.String(
           {.name = "kubeconfig", .description = "empty: the pod's account, or $KUBECONFIG"}, ""),
       .http_listen = r.String(
@@ -145,6 +149,12 @@ class Operator {
     context_.metrics = &metrics;
     // A call may wait for a webhook for longer than the Lease lasts (leader.h).
     clients.abandon = [this](bool writes) { return stopper_.stopped() || (writes && !Leads()); };
+    std::set<std::string> namespaces;
+    std::istringstream listed(*setup.flags.secret_namespaces);
+    for (std::string ns; std::getline(listed, ns, ',');) {
+      if (!ns.empty()) namespaces.insert(ns);
+    }
+    if (!namespaces.empty()) caches_.Confine(kube::Secrets(), std::move(namespaces));
     events_.Start(metrics);
     metrics.AddCallback("borealis_operator_leader", "1 while this one leads.", {},
                         [this] { return Leads() ? 1.0 : 0.0; });

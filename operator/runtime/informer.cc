@@ -3,6 +3,7 @@
 #include <malloc.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "common/env/clock.h"
 #include "common/env/random.h"
@@ -87,8 +88,10 @@ void Informer::Stop() {
 
 void Informer::Run() {
   std::chrono::milliseconds wait{200};
+  bool interrupted = false;  // the last watch failed
   while (!stopper_.stopped()) {
     bool heard = false;
+    if (version_.empty()) interrupted = false;
     Status status = version_.empty() ? ListOnce() : Status::Ok();
     if (status.ok()) {
       const env::MonotonicTime began = env::SystemClock().Monotonic();
@@ -106,13 +109,14 @@ void Informer::Run() {
       }
     }
     if (status.code() == Code::kCancelled) continue;
+    // After an interruption the server's store may have been restored from a backup, and know no
+    // such version yet. Then nothing would ever come (kubernetes/kubernetes#107457). Without an
+    // interruption, a watch that ends with nothing said only means that nothing has changed.
+    const bool unconfirmed = std::exchange(interrupted, !status.ok()) && status.ok() && !heard;
+    const bool silent = status.code() == Code::kDeadlineExceeded;
+    if (unconfirmed || silent || status.code() == Code::kBelowHorizon) version_.clear();
     // A server that ends each watch at once, with nothing said, is not asked in a tight loop.
     if (status.ok() && heard) continue;
-    // Silent for longer than the server's bookmarks are: it may know no such version yet, as its
-    // own store was restored from a backup. Then nothing would ever come
-    // (kubernetes/kubernetes#107457).
-    const bool silent = status.code() == Code::kDeadlineExceeded;
-    if (silent || status.code() == Code::kBelowHorizon) version_.clear();
     // The other kinds do not wait for a definition, or a right, that is installed later.
     const bool missing = IsCustom(resource_) && (status.code() == Code::kNotFound ||
                                                  status.code() == Code::kUnauthenticated);
@@ -223,11 +227,18 @@ void Caches::Add(const kube::Resource& resource, const std::string& selector) {
   for (const Informer* informer : Of(resource)) {
     if (informer->selector() == selector) return;
   }
-  informers_.emplace(
+  const auto confined = confined_.find(resource);
+  for (const std::string& ns : confined == confined_.end() ? std::set{ns_} : confined->second) {
+    informers_.emplace(
       resource, std::make_unique<Informer>(
-                    api_, resource, ns_, selector,
+                    api_, resource, ns, selector,
                     [this](const kube::Resource& r, const Json& object) { on_change_(r, object); },
                     logger_, metrics_));
+  }
+}
+
+void Caches::Confine(const kube::Resource& resource, std::set<std::string> namespaces) {
+  confined_[resource] = std::move(namespaces);
 }
 
 void Caches::Start(Informer::OnChange on_change) {

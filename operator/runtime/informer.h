@@ -37,7 +37,7 @@ class Reader {
 };
 
 // One kind: lists, then watches from there; a watch that ends goes on from the last version or
-// bookmark, and 410 lists again. Failures back off from 0.2 s to 30 s, with jitter. Own thread.
+// bookmark, and 410 lists again, as does a failure that only silence follows. Failures back off from 0.2 s to 30 s, with jitter. Own thread.
 //
 // Objects are kept as MessagePack, a tenth of the size of a JSON tree. Readers share the bytes and
 // decode them outside the lock.
@@ -105,6 +105,8 @@ class Caches final : public Reader {
   Caches(kube::Api& api, std::string ns, obs::Logger logger, obs::Registry& metrics);
   // Before Start(). A kind may be added with several selectors; readers see the union.
   void Add(const kube::Resource& resource, const std::string& selector);
+  // Before Add(). The kind is cached in these namespaces only.
+  void Confine(const kube::Resource& resource, std::set<std::string> namespaces);
   void Start(Informer::OnChange on_change);
   void Stop();
   bool synced() const;
@@ -123,6 +125,7 @@ class Caches final : public Reader {
   const obs::Logger logger_;
   obs::Registry& metrics_;
   Informer::OnChange on_change_;
+  std::map<kube::Resource, std::set<std::string>> confined_;
   std::multimap<kube::Resource, std::unique_ptr<Informer>> informers_;
 };
 
