@@ -121,7 +121,7 @@ void Replica::OnSnapshotRequest(MemberId from, wire::FrameType type, ByteView pa
     return at_least.ok() ? source_->Open(*at_least, reply) : reply(at_least.status());
   }
   const auto read = wire::DecodeSnapshotRead(payload);
-  return read.ok() ? source_->Read(*read, reply) : reply(read.status());
+  return read.ok() ? source_->Read(*read, /*for_backup=*/!from, reply) : reply(read.status());
 }
 
 void Replica::OnSnapshotReady(const wire::SnapshotManifest& manifest) {

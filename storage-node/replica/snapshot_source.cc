@@ -1,6 +1,8 @@
 #include "storage-node/replica/snapshot_source.h"
 
 #include <algorithm>
+#include <chrono>
+#include <utility>
 
 #include "common/base/checksum.h"
 
@@ -123,7 +125,14 @@ env::Duration SnapshotSource::Throttle(uint64_t bytes) {
   return wait;
 }
 
-void SnapshotSource::Read(const wire::SnapshotRead& read, const Reply& reply) {
+bool SnapshotSource::IsCommitting() {
+  constexpr env::Duration kBusyFor = std::chrono::milliseconds(200);
+  const Version version = options_.store->applied().version;
+  if (std::exchange(seen_version_, version) != version) busy_until_ = Now() + kBusyFor;
+  return Now() < busy_until_;
+}
+
+void SnapshotSource::Read(const wire::SnapshotRead& read, bool for_backup, const Reply& reply) {
   if (read.length == 0) {
     held_[read.index] = Now();
     if (made_ != nullptr && made_->manifest.index == read.index) last_use_ = Now();
@@ -142,7 +151,9 @@ void SnapshotSource::Read(const wire::SnapshotRead& read, const Reply& reply) {
   last_use_ = Now();
   ++reads_;
   bytes_sent_ += read.length;
-  options_.loop->RunAfter(Throttle(read.length), [this, alive = alive_, made = made_, read, reply] {
+  const env::Duration wait =
+      for_backup && !IsCommitting() ? env::Duration() : Throttle(read.length);
+  options_.loop->RunAfter(wait, [this, alive = alive_, made = made_, read, reply] {
     if (*alive == nullptr) return;
     options_.io([files = options_.files, loop = options_.loop, alive, made, read, reply] {
       const std::string path = env::JoinPath(made->directory, made->manifest.files[read.file].name);

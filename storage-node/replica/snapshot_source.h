@@ -51,8 +51,9 @@ class SnapshotSource {
   void Open(LogIndex at_least, const Reply& reply);
   // kNotFound: another snapshot, or none; kCorruption for what lies outside a file. A read of no
   // bytes says that somebody fetches the snapshot with that index, from whomever: the log is kept
-  // from there on for some time.
-  void Read(const wire::SnapshotRead& read, const Reply& reply);
+  // from there on for some time. The rate limit is there to protect commits, so a read
+  // `for_backup` is exempt while there are none.
+  void Read(const wire::SnapshotRead& read, bool for_backup, const Reply& reply);
 
   // Removes what nobody needs any more. To be called every now and then.
   void Poll();
@@ -75,6 +76,7 @@ class SnapshotSource {
   Result<Made> Make(const std::string& directory) const;
   void Drop();
   env::Duration Throttle(uint64_t bytes);
+  bool IsCommitting();
   env::MonotonicTime Now() const { return options_.loop->clock().Monotonic(); }
 
   const Options options_;
@@ -87,6 +89,8 @@ class SnapshotSource {
   env::MonotonicTime free_at_{};                 // when the next read may begin
   size_t reads_ = 0;                             // under way
   uint64_t bytes_sent_ = 0;
+  Version seen_version_;
+  env::MonotonicTime busy_until_{};
   std::shared_ptr<SnapshotSource*> alive_;
 };
 
