@@ -46,6 +46,10 @@ void ExitOnShutdownSignals() {
 
 void PrepareProcess() {
   std::signal(SIGPIPE, SIG_IGN);
+  if (::getpid() == 1) {
+    // Never 0, which would report a job that was cut short as done.
+    for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int s) { ::_exit(128 + s); });
+  }
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;
   // Some programs walk over all numbers up to the limit: not for ever.

@@ -27,8 +27,9 @@ class ShutdownSignals {
 void ExitOnShutdownSignals();
 
 // Writes to a closed socket answer EPIPE instead of killing the process, and as many files may be
-// open as the system lets this process have (container runtimes start it with 1024). Called first
-// in main().
+// open as the system lets this process have (container runtimes start it with 1024). Until the
+// program handles them, SIGTERM and SIGINT end it also as a container's first process, for which
+// the kernel would drop them. Called first in main().
 void PrepareProcess();
 
 // How many files may be open at once, sockets included.
