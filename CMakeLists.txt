@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(borealis VERSION 0.1.0 LANGUAGES C CXX)
+project(borealis LANGUAGES C CXX)
 
 # The one place that lists the rooms of the house. A room's own CMakeLists.txt declares what it may
 # link (borealis_module in cmake/BorealisModule.cmake); nothing else is on its include path or link line.
