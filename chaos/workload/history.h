@@ -39,7 +39,7 @@ class History {
   mutable std::mutex mu_;
   std::unordered_map<int64_t, Told> told_;  // guarded by mu_
   std::vector<int64_t> acknowledged_;       // guarded by mu_
-  uint64_t counted_ = 0;  // guarded by mu_
+  uint64_t counted_ = 0;                    // guarded by mu_
   std::map<std::string, uint64_t> errors_;  // guarded by mu_
 };
 

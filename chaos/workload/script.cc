@@ -119,7 +119,8 @@ std::string SubstituteVariables(const std::string& statement,
   std::string out;
   for (auto at = statement.begin(); at != statement.end();) {
     const bool begins = *at == ':' && (at == statement.begin() || at[-1] != ':');
-    const auto end = begins ? std::find_if_not(at + 1, statement.end(), IsVariableCharacter) : at + 1;
+    const auto end =
+        begins ? std::find_if_not(at + 1, statement.end(), IsVariableCharacter) : at + 1;
     const auto value = begins ? values.find(std::string(at + 1, end)) : values.end();
     if (value == values.end()) {
       out.append(at, end);

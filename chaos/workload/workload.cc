@@ -19,8 +19,11 @@ struct WorkloadType {
   const char* name;
   std::unique_ptr<CheckedWorkload> (*make)(WorkloadRun&);
 };
-constexpr WorkloadType kWorkloadTypes[] = {
-    {"Bank", MakeBank}, {"Append", MakeAppend}, {"Counter", MakeCounter}, {"Queue", MakeQueue}, {"SQL", MakeScript}};
+constexpr WorkloadType kWorkloadTypes[] = {{"Bank", MakeBank},
+                                           {"Append", MakeAppend},
+                                           {"Counter", MakeCounter},
+                                           {"Queue", MakeQueue},
+                                           {"SQL", MakeScript}};
 
 void RunClient(WorkloadRun& run, CheckedWorkload& workload, int client) {
   env::SeededRandom random(run.options.seed * 1000 + static_cast<uint64_t>(client));

@@ -9,6 +9,8 @@
 #include <sstream>
 #include <utility>
 
+#include "common/env/cpu_time.h"
+
 namespace borealis::env {
 namespace {
 
@@ -91,7 +93,12 @@ void ResidentMemory::Trim() {
   bytes_ = AnonymousResidentBytes(statm_.get());
 }
 
-HeapTrimmer::HeapTrimmer() : thread_("heap-trimmer", [this] { Run(); }) {}
+void MergeFreedMemoryAtOnce() {
+  mallopt(M_MXFAST, 0);
+}
+
+HeapTrimmer::HeapTrimmer(std::function<bool()> has_large_work)
+    : has_large_work_(std::move(has_large_work)), thread_("heap-trimmer", [this] { Run(); }) {}
 
 HeapTrimmer::~HeapTrimmer() {
   {
@@ -111,9 +118,13 @@ void HeapTrimmer::Run() {
     const struct mallinfo2 heap = mallinfo2();
     return static_cast<int64_t>(AnonymousResidentBytes(statm.get()) - heap.uordblks - heap.hblkhd);
   };
+  constexpr std::chrono::milliseconds kLookEvery(500);
   int64_t lowest = slack();
+  Duration cpu = ProcessCpuTime();
   std::unique_lock lock(mu_);
-  while (!wake_.wait_for(lock, std::chrono::milliseconds(500), [this] { return stopping_; })) {
+  while (!wake_.wait_for(lock, kLookEvery, [this] { return stopping_; })) {
+    const Duration before = std::exchange(cpu, ProcessCpuTime());
+    if (cpu - before > kLookEvery / 20 && has_large_work_ && has_large_work_()) continue;
     const int64_t now = slack();
     lowest = std::min(lowest, now);
     if (now - lowest < kSlackGrowthBytes) continue;

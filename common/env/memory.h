@@ -3,6 +3,7 @@
 
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -38,11 +39,19 @@ class ResidentMemory {
   uint64_t bytes_ = 0;
 };
 
+// Makes free() merge small chunks at once. By default glibc collects them, and a later allocation
+// merges them all in one go, which holds up its thread after a large statement.
+void MergeFreedMemoryAtOnce();
+
 // While it exists, a thread returns freed memory to the operating system within a second. glibc
 // does so by itself only at the top of a heap.
+//
+// To find free memory, glibc walks all free chunks under the heap's lock. In the middle of large
+// work there are very many, and every thread that allocates would wait. So the heap is left alone
+// while the process is busy and `has_large_work`, which runs on the trimmer's thread, returns true.
 class HeapTrimmer {
  public:
-  HeapTrimmer();
+  explicit HeapTrimmer(std::function<bool()> has_large_work = {});
   ~HeapTrimmer();
   HeapTrimmer(const HeapTrimmer&) = delete;
   HeapTrimmer& operator=(const HeapTrimmer&) = delete;
@@ -50,6 +59,7 @@ class HeapTrimmer {
  private:
   void Run();
 
+  const std::function<bool()> has_large_work_;
   std::mutex mu_;
   std::condition_variable wake_;
   bool stopping_ = false;  // guarded by mu_

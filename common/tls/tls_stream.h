@@ -22,7 +22,7 @@ struct StreamOptions {
   // Of the buffer for what comes in, kept by each stream: one read of the stream below takes so
   // much at most.
   size_t read_bytes = 64 << 10;
-  Stats* stats = nullptr;  // outlives the streams
+  Stats* stats = nullptr;     // outlives the streams
   std::string protocol = {};  // that a client offers by ALPN; empty: none
   // Frees OpenSSL's record buffers between records: for many streams with little traffic.
   bool release_buffers = false;

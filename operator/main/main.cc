@@ -30,8 +30,8 @@ constexpr std::chrono::milliseconds kElectAgain{300};  // after a failure
 constexpr std::chrono::seconds kElectCallMax{2};
 
 struct Flags {
-  config::Param<std::string> ns, secret_namespaces, kubeconfig, http_listen, storage, writer, chaos, pull_policy,
-      level, identity;
+  config::Param<std::string> ns, secret_namespaces, kubeconfig, http_listen, storage, writer, chaos,
+      pull_policy, level, identity;
   config::Param<bool> leader_election, check_writers;
   tls::Flags tls;
 };

@@ -226,7 +226,8 @@ class GrpcNodes final : public Nodes {
 
   void Ask(const Target& target, Heartbeats::Answer done) {
     if (target.role == Role::kStorage) {
-      Poll<v1::StorageStatusResponse>(target, [done = std::move(done)](const v1::StorageStatusResponse* answer) {
+      Poll<v1::StorageStatusResponse>(
+          target, [done = std::move(done)](const v1::StorageStatusResponse* answer) {
             if (answer == nullptr) return done(std::nullopt);
             Beat beat;
             beat.cluster_id = answer->cluster_id();
@@ -253,7 +254,8 @@ class GrpcNodes final : public Nodes {
           });
       return;
     }
-    Poll<v1::WriterStatusResponse>(target, [done = std::move(done)](const v1::WriterStatusResponse* answer) {
+    Poll<v1::WriterStatusResponse>(
+        target, [done = std::move(done)](const v1::WriterStatusResponse* answer) {
           if (answer == nullptr) return done(std::nullopt);
           Beat beat;
           beat.cluster_id = answer->cluster_id();

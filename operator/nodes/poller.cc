@@ -28,8 +28,8 @@ constexpr uint8_t kEndStream = 1, kAck = 1, kEndHeaders = 4, kPadded = 8;
 constexpr uint32_t kCancelCode = 8;
 constexpr uint32_t kStreamIdMax = (1u << 31) - 1;
 constexpr size_t kFrameHeaderBytes = 9;
-constexpr size_t kFramePayloadMax = 16384;  // the protocol's default
-constexpr size_t kMessagePrefixBytes = 5;   // u8 compressed, u32 length
+constexpr size_t kFramePayloadMax = 16384;   // the protocol's default
+constexpr size_t kMessagePrefixBytes = 5;    // u8 compressed, u32 length
 constexpr size_t kResponseBytesMax = 65535;  // a stream's window, which is never enlarged
 constexpr size_t kPollReadBytes = 512;
 
@@ -188,7 +188,8 @@ class Poller::Connection : public std::enable_shared_from_this<Connection> {
   bool OnData(uint8_t flags, uint32_t id, ByteView payload) {
     unreturned_ += static_cast<uint32_t>(payload.size());
     if (unreturned_ >= kFramePayloadMax) {
-      stream_->Write(Frame(FrameType::kWindowUpdate, 0, 0, BigEndian(std::exchange(unreturned_, 0))));
+      stream_->Write(
+          Frame(FrameType::kWindowUpdate, 0, 0, BigEndian(std::exchange(unreturned_, 0))));
     }
     const auto call = calls_.find(id);
     if (call == calls_.end()) return true;
@@ -250,7 +251,8 @@ void Poller::Call(std::string address, std::shared_ptr<const tls::Material> mate
 
 void Poller::DropUnused() {
   const env::MonotonicTime oldest = loop_.clock().Monotonic() - kUnusedMax;
-  std::erase_if(connections_, [oldest](const auto& entry) { return entry.second->used() < oldest; });
+  std::erase_if(connections_,
+                [oldest](const auto& entry) { return entry.second->used() < oldest; });
   loop_.RunAfter(kUnusedMax, [this] { DropUnused(); });
 }
 

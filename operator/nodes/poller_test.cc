@@ -35,8 +35,9 @@ class PollerTest : public ::testing::Test {
                             env::Duration timeout = std::chrono::seconds(20)) {
     const auto answer = std::make_shared<std::promise<std::optional<Bytes>>>();
     auto future = answer->get_future();
-    poller_.Call(address_, credentials ? credentials->current() : nullptr, method, timeout,
-                 [answer](std::optional<Bytes> response) { answer->set_value(std::move(response)); });
+    poller_.Call(
+        address_, credentials ? credentials->current() : nullptr, method, timeout,
+        [answer](std::optional<Bytes> response) { answer->set_value(std::move(response)); });
     return future.get();
   }
 

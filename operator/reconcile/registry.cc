@@ -23,7 +23,7 @@ std::vector<Controller> Controllers(const Context& context) {
       InitdbController(context),       DatabaseController(context),
       DatabaseRoleController(context), ChaosTestController(context),
       BackupController(context),       ScheduledBackupController(context),
-      FinalBackupController(context), ParameterTestController(context),
+      FinalBackupController(context),  ParameterTestController(context),
   };
 }
 

@@ -229,11 +229,12 @@ void Caches::Add(const kube::Resource& resource, const std::string& selector) {
   }
   const auto confined = confined_.find(resource);
   for (const std::string& ns : confined == confined_.end() ? std::set{ns_} : confined->second) {
-    informers_.emplace(
-      resource, std::make_unique<Informer>(
-                    api_, resource, ns, selector,
-                    [this](const kube::Resource& r, const Json& object) { on_change_(r, object); },
-                    logger_, metrics_));
+    informers_.emplace(resource, std::make_unique<Informer>(
+                                     api_, resource, ns, selector,
+                                     [this](const kube::Resource& r, const Json& object) {
+                                       on_change_(r, object);
+                                     },
+                                     logger_, metrics_));
   }
 }
 

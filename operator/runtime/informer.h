@@ -37,7 +37,8 @@ class Reader {
 };
 
 // One kind: lists, then watches from there; a watch that ends goes on from the last version or
-// bookmark, and 410 lists again, as does a failure that only silence follows. Failures back off from 0.2 s to 30 s, with jitter. Own thread.
+// bookmark, and 410 lists again, as does a failure that only silence follows. Failures back off
+// from 0.2 s to 30 s, with jitter. Own thread.
 //
 // Objects are kept as MessagePack, a tenth of the size of a JSON tree. Readers share the bytes and
 // decode them outside the lock.

@@ -15,9 +15,9 @@ std::vector<std::string> ChaosCommand(const WorkloadJobSpec& job, const ChaosPla
                                       "--writers=" + writers,
                                       "--password-file=/etc/borealis/superuser/password",
                                       "--workload=" + job.type,
- "--clients=" + std::to_string(job.clients),
- "--duration=" + std::to_string(job.seconds) + "s",
- "--table-prefix=" + job.table_prefix,
+                                      "--clients=" + std::to_string(job.clients),
+                                      "--duration=" + std::to_string(job.seconds) + "s",
+                                      "--table-prefix=" + job.table_prefix,
                                       "--http-listen=" + Listen(kHttpPort),
                                       "--result-file=/dev/termination-log"};
   command.insert(command.end(), job.flags.begin(), job.flags.end());

@@ -26,7 +26,9 @@ MemoryBudget::MemoryBudget(uint64_t limit, const std::string& temp_directory,
                   .memory_used = [this] { return resident_.Bytes(); },
                   .release_memory = [this] { resident_.Trim(); },
                   .io_threads = kSpillThreads}),
+      trimmer_([this] { return workspace_.file_bytes() > 0; }),
       metrics_(metrics) {
+  env::MergeFreedMemoryAtOnce();
   sql::LowerResultBytesMax(workspace_.memory_limit() / kLargestValuesPerBudget);
   const auto add = [this](const char* name, const char* help, std::function<uint64_t()> read) {
     callbacks_.push_back(metrics_->AddCallback(

@@ -25,8 +25,8 @@ class MemoryBudget {
 
  private:
   env::ResidentMemory resident_;
-  env::HeapTrimmer trimmer_;
   spill::Workspace workspace_;
+  env::HeapTrimmer trimmer_;
   obs::Registry* const metrics_;
   std::vector<uint64_t> callbacks_;
 };

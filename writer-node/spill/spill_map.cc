@@ -12,6 +12,8 @@ namespace borealis::spill {
 namespace {
 
 constexpr size_t kRunsPerMerge = 16;
+// Merging only speeds up searches. Without any it is put off until the open files become many.
+constexpr size_t kUnsearchedRunsPerMerge = 256;
 // A node of the tree, and the allocator's rounding of it and of two strings.
 constexpr size_t kMemtableEntryBytes = 144;
 constexpr size_t kRecordsPerYield = 256;
@@ -27,13 +29,27 @@ SpillMap::SpillMap(Space space, size_t memory_bytes)
 
 SpillMap::~SpillMap() = default;
 
+// Most keys are the one before, or the next in order, and need no walk down the tree.
+SpillMap::Memtable::iterator SpillMap::LowerBound(ByteView key) const {
+  const auto is_below = [&](Memtable::iterator at) {
+    return at != memtable_.end() && at->first < key;
+  };
+  if (recent_ != memtable_.end() && recent_->first == key) return recent_;
+  const bool near = is_below(recent_)
+                        ? !is_below(++recent_)
+                        : recent_ == memtable_.begin() || is_below(std::prev(recent_));
+  if (!near) recent_ = memtable_.lower_bound(key);
+  return recent_;
+}
+
 Result<std::optional<ByteView>> SpillMap::Find(ByteView key) const {
   const std::optional<ByteView> none;
-  const Memtable::const_iterator entry = recent_ != memtable_.end() && recent_->first == key
-                                             ? Memtable::const_iterator(recent_)
-                                             : memtable_.find(key);
-  if (entry != memtable_.end()) return entry->second ? ByteView(*entry->second) : none;
-  if (runs_.empty()) return none;
+  const auto entry = LowerBound(key);
+  if (entry != memtable_.end() && entry->first == key) {
+    return entry->second ? ByteView(*entry->second) : none;
+  }
+  if (runs_.empty() || key > last_in_runs_) return none;
+  searched_ = true;
   const uint64_t hash = Hash64(key);
   for (auto run = runs_.rbegin(); run != runs_.rend(); ++run) {
     ASSIGN_OR_RETURN(const SortedRun::Record* record, (*run)->Find(key, hash));
@@ -46,12 +62,9 @@ Result<std::optional<ByteView>> SpillMap::Find(ByteView key) const {
 }
 
 void SpillMap::Store(ByteView key, std::optional<Bytes> value) {
-  if (recent_ == memtable_.end() || recent_->first != key) {
-    // The hint makes ascending keys cheap.
-    const size_t before = memtable_.size();
-    const auto hint = recent_ == memtable_.end() ? recent_ : std::next(recent_);
-    recent_ = memtable_.try_emplace(hint, Bytes(key));
-    if (memtable_.size() > before) memtable_bytes_ += MemtableBytes(key, std::nullopt);
+  if (const auto at = LowerBound(key); at == memtable_.end() || at->first != key) {
+    recent_ = memtable_.emplace_hint(at, Bytes(key), std::nullopt);
+    memtable_bytes_ += MemtableBytes(key, std::nullopt);
   }
   memtable_bytes_ += MemtableBytes(key, value) - MemtableBytes(key, recent_->second);
   recent_->second.swap(value);
@@ -73,10 +86,13 @@ void SpillMap::Erase(ByteView key) {
 Status SpillMap::Spill() {
   if (!space_.workspace->ShouldSpill(memtable_bytes_, allowance_)) return Status::Ok();
   RETURN_IF_ERROR(Flush());
-  while (runs_.size() >= kRunsPerMerge &&
-         runs_[runs_.size() - kRunsPerMerge]->level() == runs_.back()->level()) {
-    RETURN_IF_ERROR(MergeFrom(runs_.size() - kRunsPerMerge));
+  const size_t runs_max = searched_ ? kRunsPerMerge : kUnsearchedRunsPerMerge;
+  for (;;) {
+    const auto level = std::ranges::find(runs_, runs_.back()->level(), &SortedRun::level);
+    if (static_cast<size_t>(runs_.end() - level) < runs_max) break;
+    RETURN_IF_ERROR(MergeFrom(static_cast<size_t>(level - runs_.begin())));
   }
+  searched_ = false;
   return Status::Ok();
 }
 
@@ -88,6 +104,7 @@ Status SpillMap::Flush() {
   }
   RETURN_IF_ERROR(run->Finish());
   runs_.push_back(std::move(run));
+  if (!memtable_.empty()) last_in_runs_ = std::max(last_in_runs_, memtable_.rbegin()->first);
   Memtable written = std::move(memtable_);
   DropMemtable();
   while (!written.empty()) {
@@ -126,6 +143,7 @@ void SpillMap::DropMemtable() {
 void SpillMap::Clear() {
   DropMemtable();
   runs_.clear();
+  last_in_runs_.clear();
   Bytes().swap(long_value_);
 }
 
@@ -182,6 +200,7 @@ Status SpillMap::Cursor::Start() {
     source.position =
         from_the_end ? source.block->records.size() : SortedRun::LowerBound(*source.block, from);
   }
+  map_.searched_ |= one_key || sources_.size() >= kRunsPerMerge;
   if (!map_.memtable_.empty()) {
     Source& source = sources_.emplace_back();
     source.age = map_.runs_.size();

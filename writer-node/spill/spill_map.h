@@ -1,8 +1,8 @@
 // An ordered map of byte strings that moves to temporary files when it outgrows its memory.
 //
 // It is a log-structured merge tree: changes go to a tree in memory, which Spill() writes out as a
-// sorted run. Sixteen runs of one level are merged into one of the next. The newest record of a key
-// counts.
+// sorted run. Sixteen runs of one level are merged into one of the next; 256 if nobody searches
+// them meanwhile. The newest record of a key counts.
 #pragma once
 
 #include <cstddef>
@@ -74,6 +74,7 @@ class SpillMap {
   };
 
  private:
+  Memtable::iterator LowerBound(ByteView key) const;
   void Store(ByteView key, std::optional<Bytes> value);
   void DropMemtable();
   Status Flush();
@@ -81,10 +82,12 @@ class SpillMap {
 
   const Space space_;
   const size_t allowance_;
-  Memtable memtable_;
+  mutable Memtable memtable_;  // mutable only so that const methods get plain iterators
   size_t memtable_bytes_ = 0;
-  Memtable::iterator recent_ = memtable_.end();   // the entry that was stored last
-  std::vector<std::unique_ptr<SortedRun>> runs_;  // oldest first
+  mutable Memtable::iterator recent_ = memtable_.end();  // where the last search ended
+  std::vector<std::unique_ptr<SortedRun>> runs_;         // oldest first
+  Bytes last_in_runs_;                                   // no run has a greater key
+  mutable bool searched_ = false;                        // the runs, since the last Flush()
   mutable Bytes long_value_;
 };
 

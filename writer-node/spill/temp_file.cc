@@ -39,7 +39,10 @@ Status TempFile::Write(uint64_t offset, ByteView data) {
                              "kB)");
   }
   if (file_ == nullptr) {
-    ASSIGN_OR_RETURN(file_, workspace().CreateFile());
+    // Creating a file may wait for the file system's journal.
+    Result<std::unique_ptr<env::File>> created = Internal("not run");
+    workspace().RunBlocking([&] { created = workspace().CreateFile(); });
+    ASSIGN_OR_RETURN(file_, std::move(created));
   }
   // The kernel stalls a process that dirties pages faster than the disk takes them.
   Status written;

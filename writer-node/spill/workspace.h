@@ -68,11 +68,11 @@ class Workspace {
   static constexpr size_t kNeverSpilledBytes = 512u << 10;
 
   Status CheckBelow(size_t threshold);
-  Result<std::unique_ptr<env::File>> CreateFile();
+  Result<std::unique_ptr<env::File>> CreateFile();  // any thread
 
   const Options options_;
   std::unique_ptr<env::WorkerPool> io_;
-  uint64_t files_created_ = 0;
+  std::atomic<uint64_t> files_created_ = 0;
   size_t used_after_release_ = 0;
   std::atomic<uint64_t> file_bytes_ = 0;
   uint64_t written_bytes_ = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/checksum.h"
 #include "common/locks/ranges.h"
 
 namespace borealis::txn {
@@ -15,7 +16,18 @@ size_t LockCost(ByteView key) {
   return 1 + key.size() / 128;
 }
 
+constexpr uint32_t kNameLockBit = 1u << 31;
+
+// The log needs no record of such a lock, because it certifies the name's own row.
+bool IsNameLock(TableId id) {
+  return (id.value() & kNameLockBit) != 0;
+}
+
 }  // namespace
+
+TableId NameLockId(ByteView name_key) {
+  return TableId(static_cast<uint32_t>(Hash64(name_key)) | kNameLockBit);
+}
 
 Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
                                       Version snapshot) {
@@ -99,7 +111,8 @@ bool Locker::HoldsDdlLock(TableId table) const {
 }
 
 bool Locker::HoldsDdlLock() const {
-  return std::ranges::any_of(tables_, [this](const auto& t) { return HoldsDdlLock(t.first); });
+  return std::ranges::any_of(
+      tables_, [this](const auto& t) { return !IsNameLock(t.first) && HoldsDdlLock(t.first); });
 }
 
 std::vector<TableId> Locker::TablesWithRowLocks() const {
@@ -112,6 +125,7 @@ std::vector<TableId> Locker::TablesWithRowLocks() const {
 
 void Locker::AddTableLocks(wire::RequestBuilder* request) const {
   for (const auto& [id, table] : tables_) {
+    if (IsNameLock(id)) continue;
     for (const locks::TableLock& lock : table.locks) {
       locks::AddTableLock(lock, request);
     }

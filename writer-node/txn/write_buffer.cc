@@ -109,6 +109,11 @@ void WriteBuffer::Change(ByteView key, uint8_t locked, const Edit& edit) {
   Replace(key, before, after);
 }
 
+void WriteBuffer::ChangeUntouched(ByteView key, const KeyAccess& access) {
+  LogUndo(key, 0, KeyAccess());
+  Replace(key, KeyAccess(), access);
+}
+
 void WriteBuffer::Amend(ByteView key, const Edit& edit) {
   const KeyAccess before = Find(key);
   KeyAccess after = before;

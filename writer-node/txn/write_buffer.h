@@ -51,6 +51,8 @@ class WriteBuffer {
   // Edits a key's access, and logs how to undo that. `locked` is the row lock that came with the
   // change, or 0.
   void Change(ByteView key, uint8_t locked, const Edit& edit);
+  // Does the same for a key that has no access, without searching the temporary files for it.
+  void ChangeUntouched(ByteView key, const KeyAccess& access);
   // Edits it as part of the last Change(), which was of the same key.
   void Amend(ByteView key, const Edit& edit);
   // Makes `base` the base of all pending accesses, in constant time.

@@ -26,8 +26,9 @@ Next Watch(TestRun& t, const Json& job) {
   if (state.ended) return Finish(t, state.report);
   if (kube::TextAt(t.object, {"status", "startedAt"}).empty()) {
     if (!state.running) {
-      return t.Say("Running", state.obstacle.empty() ? "the workload is getting ready"
-                                               : "the workload cannot start: " + state.obstacle);
+      return t.Say("Running", state.obstacle.empty()
+                                  ? "the workload is getting ready"
+                                  : "the workload cannot start: " + state.obstacle);
     }
     const Status started = t.Patch({{"phase", "Running"},
                                     {"message", "the workload runs"},

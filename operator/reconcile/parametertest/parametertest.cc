@@ -90,8 +90,8 @@ class ParameterTestRun {
     if (kube::TextAt(object, {"status", "version"}) == "0.1") {
       return Enter("Error", "release 0.1 has neither parameters nor clones; raise spec.version");
     }
-    const Json& group =
-        test_.spec.contains("groupRef") ? test_.spec["groupRef"] : source->At("/parameters/groupRef");
+    const Json& group = test_.spec.contains("groupRef") ? test_.spec["groupRef"]
+                                                        : source->At("/parameters/groupRef");
     const Result<nodes::ParameterSet> after =
         ResolveParameters(context_, test_.ns, kube::TextAt(group, {"name"}),
                           {source->At("/options"), kube::At(test_.spec, {"options"})});
@@ -158,8 +158,9 @@ class ParameterTestRun {
     }
     if (kube::At(clone_, {"spec", "options"}) != Json(values)) {
       const Json patch = {{"spec", {{"options", options}}}};
-      return {context_.api.Patch(kube::MultiMasterClusters(), test_.ns, kube::Name(clone_), patch, {})
-                  .status()};
+      return {
+          context_.api.Patch(kube::MultiMasterClusters(), test_.ns, kube::Name(clone_), patch, {})
+              .status()};
     }
     const Json& applied = ConditionOf(clone_, "ParametersApplied");
     if (kube::TextAt(applied, {"reason"}) == "ParametersRefused") {
@@ -172,8 +173,8 @@ class ParameterTestRun {
   Next StartLoad(const std::string& run) {
     const Result<api::Cluster> clone = api::ParseCluster(clone_);
     if (!clone.ok()) return Enter("Error", "the clone: " + clone.status().message());
-    const Result<Json> job = specs::LoadJob(test_, run, *clone,
-                                            PlanWorkload(context_, clone_, *clone), context_.images);
+    const Result<Json> job =
+        specs::LoadJob(test_, run, *clone, PlanWorkload(context_, clone_, *clone), context_.images);
     if (!job.ok()) return Enter("Error", job.status().message());
     const Status made = CreateWorkloadJob(context_, *job);
     if (made.code() != Code::kUnauthenticated && made.code() != Code::kInvalidArgument) {
@@ -212,7 +213,8 @@ class ParameterTestRun {
       return Enter("Applying", "changing the clone's parameters", {{"before", figures}});
     }
     const std::string why = kube::TextAt(figures, {"firstError"});
-    return Enter("Error", "no transaction succeeded before the change" + (why.empty() ? "" : ": " + why),
+    return Enter("Error",
+                 "no transaction succeeded before the change" + (why.empty() ? "" : ": " + why),
                  {{"before", figures}});
   }
 
