@@ -3,20 +3,10 @@
 #include <libpq-fe.h>
 #include <poll.h>
 
+#include "common/sql_client/impl.h"
+
 namespace borealis::sql_client {
 
-struct Connection::Impl {
-  PGconn* conn = nullptr;
-  std::string target;
-  bool broken = false;
-  ~Impl() {
-    if (conn != nullptr) PQfinish(conn);
-  }
-};
-
-namespace {
-
-// True when the socket was ready for `events` before the deadline.
 bool WaitFor(PGconn* conn, short events, env::MonotonicTime deadline) {
   for (;;) {
     auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -36,17 +26,19 @@ std::string FirstLine(const char* text) {
   return end == std::string::npos ? line : line.substr(0, end);
 }
 
+std::string Field(const PGresult* result, int code) {
+  const char* text = PQresultErrorField(result, code);
+  return text == nullptr ? "" : text;
+}
+
+namespace {
+
 Answer Broken(PGconn* conn, const std::string& why) {
   Answer answer;
   answer.lost = true;
   std::string reason = FirstLine(PQerrorMessage(conn));
   answer.message = reason.empty() ? why : reason;
   return answer;
-}
-
-std::string Field(const PGresult* result, int code) {
-  const char* text = PQresultErrorField(result, code);
-  return text == nullptr ? "" : text;
 }
 
 // Adds what one PGresult says to the answer.

@@ -8,6 +8,7 @@
 
 #include "common/base/status.h"
 #include "common/env/clock.h"
+#include "common/sql_client/script.h"
 
 namespace borealis::sql_client {
 
@@ -60,6 +61,8 @@ class Connection {
   // is of no more use.
   Answer Execute(const std::string& sql, const std::vector<std::string>& parameters,
                  env::Duration timeout);
+  // Runs any number of statements as one simple query, like `psql -c`.
+  ScriptResult RunScript(const std::string& sql, const ScriptOptions& options);
   bool usable() const;
   // Returns a salted SCRAM verifier for CREATE ROLE, so that the password itself is never sent.
   Result<std::string> ScramVerifier(const std::string& password) const;
