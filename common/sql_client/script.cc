@@ -38,7 +38,8 @@ class ScriptRun {
     result_.lost = !Exchange(sql) || PQstatus(conn_) != CONNECTION_OK;
     if (result_.lost && (!result_.error || result_.error->sqlstate.empty())) {
       const std::string why = FirstLine(PQerrorMessage(conn_));
-      result_.error = {"FATAL", "08006", why.empty() ? "the server does not answer" : why, "", "", 0};
+      result_.error = {"FATAL", "08006", why.empty() ? "the server does not answer" : why,
+                       "",      "",      0};
     }
     const PGTransactionStatusType state = PQtransactionStatus(conn_);
     if (state == PQTRANS_INTRANS) result_.transaction = TransactionState::kOpen;
