@@ -1,0 +1,1 @@
+borealis_module(cost DEPS base api specs EXTERNAL json)

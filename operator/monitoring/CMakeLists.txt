@@ -1,0 +1,1 @@
+borealis_module(monitoring DEPS base api specs EXTERNAL json)
