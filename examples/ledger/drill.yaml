@@ -1,0 +1,11 @@
+# Runs the ledger application on the quickstart's cluster while a writer and then the log's leader die.
+apiVersion: borealisdb.io/v1alpha1
+kind: ChaosTest
+metadata:
+  name: ledger-drill
+spec:
+  clusterRef: {name: shop}
+  workload: {type: Ledger, clients: 16, durationSeconds: 30}
+  faults:
+    - {at: 8s, type: KillPod, target: {role: Writer}}
+    - {at: 18s, type: KillPod, target: {role: Leader}}
