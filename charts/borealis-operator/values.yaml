@@ -33,6 +33,13 @@ imagePullSecrets: []
 # Least level that is logged: debug, info, warning or error.
 logLevel: info
 
+# A PodMonitor for the operator, created where that kind exists. The alarms on failed drills and restore tests need it.
+podMonitor:
+  # Whether it is created.
+  enabled: true
+  # Labels by which your Prometheus selects it.
+  labels: {}
+
 # Of each operator pod.
 resources:
   requests:

@@ -38,6 +38,11 @@ const Json& Cluster::At(const char* pointer) const {
   return spec.contains(path) ? spec[path] : none;
 }
 
+Json Cluster::AtOrDefault(const std::string& pointer) const {
+  const Json& given = At(pointer.c_str());
+  return given.is_null() ? DefaultOf("MultiMasterCluster", pointer) : given;
+}
+
 Result<Cluster> ParseCluster(const Json& object) {
   ASSIGN_OR_RETURN(const Meta meta, ReadMeta(object));
   Cluster cluster;

@@ -45,6 +45,8 @@ struct Cluster {
 
   // Returns the part of `spec` at a JSON pointer such as "/storage/podTemplate", or null.
   const Json& At(const char* pointer) const;
+  // Returns the same, or the schema's default if an optional parent is missing. It must have one.
+  Json AtOrDefault(const std::string& pointer) const;
 };
 
 // Reads, defaults and checks. kInvalidArgument with a sentence that names the field.

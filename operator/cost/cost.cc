@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "operator/api/schema.h"
 #include "operator/specs/backup.h"
 #include "operator/specs/overlay.h"
 
@@ -103,9 +102,7 @@ double Thousandths(double value) {
 
 Prices PricesOf(const api::Cluster& cluster) {
   const auto price = [&cluster](const std::string& name) {
-    const std::string pointer = "/cost/prices/" + name;
-    const Json& given = cluster.At(pointer.c_str());
-    return given.is_null() ? api::DefaultOf("MultiMasterCluster", pointer) : given;
+    return cluster.AtOrDefault("/cost/prices/" + name);
   };
   return {price("currency").get<std::string>(), price("cpuHour").get<double>(),
           price("memoryGiBHour").get<double>(), price("volumeGiBMonth").get<double>(),

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cctype>
 
-#include "operator/api/schema.h"
-
 namespace borealis::monitoring {
 namespace {
 
@@ -105,9 +103,7 @@ bool OverrideAlarm(const api::Cluster& cluster, Alarm* alarm) {
 }
 
 std::string RunbookOf(const api::Cluster& cluster, std::string name) {
-  constexpr char kField[] = "/monitoring/runbookUrl";
-  const Json& given = cluster.At(kField);
-  const Json page = given.is_null() ? api::DefaultOf("MultiMasterCluster", kField) : given;
+  const Json page = cluster.AtOrDefault("/monitoring/runbookUrl");
   for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   return page.get<std::string>() + "#" + name;
 }

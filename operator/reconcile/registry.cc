@@ -8,6 +8,7 @@
 #include "operator/reconcile/cluster/reconciler.h"
 #include "operator/reconcile/controller.h"
 #include "operator/reconcile/database/controllers.h"
+#include "operator/reconcile/monitoring/monitoring.h"
 #include "operator/reconcile/parameters/parameters.h"
 #include "operator/reconcile/parametertest/parametertest.h"
 #include "operator/reconcile/scaling/scaling.h"
@@ -32,6 +33,7 @@ const std::vector<Feature>& Features() {
       ReadersFeature(),       TlsFeature(),         SecretsFeature(),        ParametersFeature(),
       NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(),      ArchiveFeature(),
       LevelFeature(),         CapacityFeature(),    ForceBootstrapFeature(), DrillFeature(),
+      MonitoringFeature(), AlarmsFeature(), CostFeature(),
   };
   return features;
 }

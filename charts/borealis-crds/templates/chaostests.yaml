@@ -62,7 +62,8 @@ spec:
                   type:
                     type: string
                     default: Bank
-                    enum: [Bank, Append, Counter, Queue]
+                    enum: [Bank, Append, Counter, Queue, Shop, Game, Ledger, Content]
+                    description: The last four are the example applications.
                   clients: {type: integer, default: 16, minimum: 1, maximum: 256}
                   durationSeconds: {type: integer, default: 60, minimum: 5, maximum: 86400}
                   accounts: {type: integer, default: 1000, minimum: 2, maximum: 1000000, description: The size of the workload Bank.}
@@ -163,6 +164,21 @@ spec:
                   snapshots: {type: integer, format: int64}
                   writeGapP99Ms: {type: integer, format: int64}
                   writeGapMaxMs: {type: integer, format: int64}
+                  latency:
+                    type: object
+                    description: Of whole transactions, with their retries.
+                    properties:
+                      p50Us: {type: integer, format: int64}
+                      p99Us: {type: integer, format: int64}
+                      maxUs: {type: integer, format: int64}
+                  throughput:
+                    type: object
+                    description: The commits that were acknowledged in each step of time.
+                    properties:
+                      stepMs: {type: integer, format: int64}
+                      acknowledged:
+                        type: array
+                        items: {type: integer, format: int64}
                   perFault:
                     type: array
                     items:

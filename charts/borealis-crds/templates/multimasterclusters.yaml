@@ -372,6 +372,20 @@ spec:
                         items: {type: string, minLength: 1, maxLength: 65536}
                         description: Statements that run once, in one transaction, as the owner in that database. One statement an item.
               hibernate: {type: boolean, description: 'While true the cluster has no pods. Its volumes, Services and Secrets stay.'}
+              cost:
+                type: object
+                description: Settings of the monthly estimate in status.cost.
+                properties:
+                  prices:
+                    type: object
+                    description: The defaults are round figures; enter those of your provider.
+                    properties:
+                      currency: {type: string, default: USD, minLength: 1, maxLength: 8}
+                      cpuHour: {type: number, default: 0.04, minimum: 0, maximum: 1000000, description: Per requested vCPU and hour.}
+                      memoryGiBHour: {type: number, default: 0.005, minimum: 0, maximum: 1000000, description: Per requested GiB of memory and hour.}
+                      volumeGiBMonth: {type: number, default: 0.1, minimum: 0, maximum: 1000000, description: Per GiB of the members' volumes and month.}
+                      backupGiBMonth: {type: number, default: 0.025, minimum: 0, maximum: 1000000, description: Per GiB of the backup archive and month.}
+                  windowMinutes: {type: integer, default: 1440, minimum: 1, maximum: 44640, description: How long use is measured before advice is given.}
               upgrade:
                 properties:
                   drillRef:
@@ -382,6 +396,42 @@ spec:
                       name: {type: string, minLength: 1, maxLength: 40}
                   soakSeconds: {type: integer, default: 3600, minimum: 0, maximum: 2592000, description: How long all pods run a new version before its formats are switched on. Until then spec.version can be set back.}
                 type: object
+              monitoring:
+                type: object
+                description: Objects for Prometheus and Grafana, and the alarms' settings. status.alarms needs none of them.
+                properties:
+                  podMonitor: {type: boolean, default: false, description: Creates a PodMonitor.}
+                  rules: {type: boolean, default: false, description: Creates a PrometheusRule with the alarms.}
+                  dashboard: {type: boolean, default: false, description: 'Creates a ConfigMap with a Grafana dashboard, and a GrafanaDashboard where that kind exists.'}
+                  labels:
+                    type: object
+                    description: Labels for these objects, by which your Prometheus selects them.
+                    maxProperties: 64
+                    additionalProperties: {type: string, maxLength: 63, pattern: '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$'}
+                    x-kubernetes-validations:
+                    - {rule: 'self.all(key, !key.startsWith(''borealisdb.io/'') && key != ''app.kubernetes.io/managed-by'')', message: keys under borealisdb.io/ and app.kubernetes.io/managed-by belong to the operator; use another key}
+                  grafanaLabels:
+                    type: object
+                    description: Labels of the Grafana resources that get the dashboard. Default, dashboards=grafana.
+                    maxProperties: 64
+                    additionalProperties: {type: string, maxLength: 63, pattern: '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$'}
+                  runbookUrl: {type: string, default: docs/operations/alarms.md, maxLength: 500, pattern: '^[^\s{}#]+$', description: Where you publish the manual's page on alarms. Each alarm links to its section.}
+                  alarms:
+                    type: array
+                    description: Changes single alarms, in the status and in the PrometheusRule.
+                    maxItems: 32
+                    x-kubernetes-list-type: map
+                    x-kubernetes-list-map-keys: [name]
+                    items:
+                      type: object
+                      required: [name]
+                      properties:
+                        name:
+                          type: string
+                          enum: [QuorumLost, QuorumMarginLow, NoLeader, MemberLagging, CommitLatencyHigh, ConflictRateHigh, MemoryHigh, DiskFilling, CertificateExpiring, BackupTooOld, ArchiveBehind, RestoreTestFailed, DrillFailed, ReplicationSlotAtRisk]
+                        enabled: {type: boolean, default: true}
+                        threshold: {type: number, description: In the unit of the alarm's default.}
+                        forSeconds: {type: integer, minimum: 0, maximum: 86400, description: How long the threshold must be crossed.}
               parameters:
                 type: object
                 properties:
@@ -703,6 +753,7 @@ spec:
                       member: {type: integer, format: int64}
                       sizeBytes: {type: integer, format: int64}
                       uploadedBytes: {type: integer, format: int64}
+                  storedBytes: {type: integer, format: int64, description: 'Size of the archive, measured hourly and after each base backup.'}
               bootstrap:
                 type: object
                 description: How far a restore or clone is, and what it restored.
@@ -714,6 +765,45 @@ spec:
                   backup: {type: string}
                   time: {type: string, format: date-time}
                   version: {type: integer, format: int64}
+              cost:
+                type: object
+                properties:
+                  monthly: {type: string, description: The estimate for 730 hours.}
+                  currency: {type: string}
+                  prices: {type: object, x-kubernetes-preserve-unknown-fields: true, description: The prices that it was computed with.}
+                  items:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        name: {type: string}
+                        count: {type: integer}
+                        cpu: {type: number}
+                        memoryGiB: {type: number}
+                        storageGiB: {type: number}
+                        monthly: {type: string}
+                  use: {type: object, x-kubernetes-preserve-unknown-fields: true, description: 'Peak use, rounded up. Absent until a whole window was measured.'}
+                  advice:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        reason: {type: string}
+                        message: {type: string}
+                        monthlySaving: {type: string}
+              alarms:
+                type: array
+                description: The alarms that are firing.
+                items:
+                  type: object
+                  properties:
+                    name: {type: string}
+                    severity:
+                      type: string
+                      enum: [warning, critical]
+                    since: {type: string, format: date-time}
+                    summary: {type: string}
+                    runbook: {type: string}
               parameters:
                 type: object
                 properties:

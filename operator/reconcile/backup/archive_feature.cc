@@ -100,6 +100,8 @@ void ReportArchive(const Run& run, StatusReport& report) {
     report.status["backup"]["restorable"] = kube::At(memory.answer, {"restorable"});
     const Json& backups = kube::At(memory.answer, {"backups"});
     report.status["backup"]["lastBackup"] = backups.empty() ? Json() : backups.back();
+    const Json& stored = kube::At(memory.answer, {"storedBytes"});
+    if (!stored.is_null()) report.status["backup"]["storedBytes"] = stored;
   }
   if (const Json tested = NewestRestoreTest(BackupsOf(run)); !tested.is_null()) {
     report.Condition(kRestoreTested, kube::TextAt(tested, {"status"}) == "True",

@@ -4,7 +4,6 @@
 
 #include "operator/cost/advice.h"
 #include "operator/cost/cost.h"
-#include "operator/api/schema.h"
 #include "operator/reconcile/monitoring/cluster_gauges.h"
 #include "operator/reconcile/monitoring/monitoring.h"
 #include "operator/reconcile/monitoring/rates.h"
@@ -50,9 +49,7 @@ std::optional<cost::Use> MeasuredUse(const Run& run) {
   const ClusterRates& rates = RatesOf(run);
   if (std::exchange(memory.sampled_until, rates.until) == rates.until) return memory.window->use();
   if (const std::optional<cost::Use> sample = SampleUse(run, rates)) {
-    constexpr char kField[] = "/cost/windowMinutes";
-    const Json& given = run.cluster.At(kField);
-    const Json minutes = given.is_null() ? api::DefaultOf("MultiMasterCluster", kField) : given;
+    const Json minutes = run.cluster.AtOrDefault("/cost/windowMinutes");
     memory.window->Observe(*sample, rates.seconds, 60 * minutes.get<int64_t>());
   }
   return memory.window->use();
