@@ -169,7 +169,6 @@ spec:
                     properties:
                       p50Us: {type: integer, format: int64}
                       p99Us: {type: integer, format: int64}
-                      maxUs: {type: integer, format: int64}
                   throughput:
                     type: object
                     description: The commits that were acknowledged in each step of time.

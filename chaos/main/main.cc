@@ -71,10 +71,10 @@ Status WriteReport(const std::string& path, const std::string& json) {
 
 struct Flags {
   config::Param<std::string> writers, user, password_file, database, prefix, workload, faults,
-      result_file, http_listen, tls_ca, script;
-  config::Param<int64_t> clients, accounts, seed;
+      result_file, http_listen, tls_ca, script, application;
+  config::Param<int64_t> clients, accounts, seed, rate, surge;
   config::Param<env::Duration> duration, warmup;
-  config::Param<bool> drop_tables, measure;
+  config::Param<bool> drop_tables, measure, check_during_load;
 };
 
 Flags Register(config::Registry& r) {
@@ -110,9 +110,17 @@ Flags Register(config::Registry& r) {
       .script = r.String({.name = "script",
                           .description = "transactions and variables of the workload SQL, as JSON"},
                          "", 128 << 10),
+      .application = r.String({.name = "application",
+                               .description = "a folder of SQL files to run instead of --workload"},
+                              ""),
       .clients = r.Int({.name = "clients", .description = "sessions that write"}, 16, 1, 256),
       .accounts = r.Int({.name = "accounts", .description = "rows of the bank"}, 1000, 2, 1000000),
       .seed = r.Int({.name = "seed", .description = "of the clients' choices"}, 1, 0, 1 << 30),
+      .rate = r.Int({.name = "rate", .description = "transactions a second; 0: no limit"}, 0, 0,
+                    10000000),
+      .surge = r.Int({.name = "surge",
+                      .description = "multiplies the clients for the middle third of the run"},
+                     1, 1, 10),
       .duration = r.Time({.name = "duration", .description = "how long the load runs"}, seconds(60),
                          seconds(1), hours(24)),
       .warmup = r.Time({.name = "warmup", .description = "the part of it that is not measured"},
@@ -121,6 +129,10 @@ Flags Register(config::Registry& r) {
                              .description = "drop the tables at the end, unless a check failed"},
                             false),
       .measure = r.Bool({.name = "measure", .description = "report throughput and latency"}, false),
+      .check_during_load =
+          r.Bool({.name = "check-during-load",
+                  .description = "check an application's invariant also before the end"},
+                 true),
   };
 }
 
@@ -147,6 +159,10 @@ Result<WorkloadOptions> MakeOptions(const Flags& flags) {
   options.accounts = static_cast<int>(*flags.accounts);
   options.seed = static_cast<uint64_t>(*flags.seed);
   options.duration = *flags.duration;
+  options.application_dir = *flags.application;
+  options.check_during_load = *flags.check_during_load;
+  options.rate = *flags.rate;
+  options.surge = static_cast<int>(*flags.surge);
   if (flags.warmup.get().count() > 0 && (!*flags.measure || *flags.warmup >= options.duration)) {
     return InvalidArgument("--warmup needs --measure, and must be shorter than --duration");
   }

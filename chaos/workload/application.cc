@@ -21,17 +21,17 @@ std::string SchemaName(const WorkloadOptions& options) {
          (options.application_dir.empty() ? ExampleFolder(options.type) : "application");
 }
 
-Result<Script> LoadScript(const WorkloadOptions& options, const std::string& file) {
+Result<SqlFile> LoadSqlFile(const WorkloadOptions& options, const std::string& file) {
   if (options.application_dir.empty()) {
     const auto found = ExampleFiles().find(ExampleFolder(options.type) + "/" + file);
     if (found == ExampleFiles().end()) return InvalidArgument("unknown workload " + options.type);
-    return ParseScript(found->second);
+    return ParseSqlFile(found->second);
   }
   const std::string path = env::JoinPath(options.application_dir, file);
   ASSIGN_OR_RETURN(const Bytes text, env::PosixFileSystem().ReadFile(path));
-  Result<Script> script = ParseScript(text);
-  if (!script.ok()) return script.status().WithContext(path);
-  return script;
+  Result<SqlFile> parsed = ParseSqlFile(text);
+  if (!parsed.ok()) return parsed.status().WithContext(path);
+  return parsed;
 }
 
 class ApplicationWorkload : public CheckedWorkload {
@@ -43,7 +43,7 @@ class ApplicationWorkload : public CheckedWorkload {
 
   std::vector<std::string> SetUp() const override {
     std::vector<std::string> statements = {"CREATE SCHEMA IF NOT EXISTS " + schema_};
-    for (const Script::Statement& statement : application_.schema.statements) {
+    for (const SqlFile::Statement& statement : application_.schema.statements) {
       statements.push_back(statement.sql);
     }
     return statements;
@@ -55,7 +55,7 @@ class ApplicationWorkload : public CheckedWorkload {
 
   std::vector<std::string> FinalQueries() const override {
     std::vector<std::string> queries = {"SELECT id FROM " + application_.load.journal};
-    for (const Script::Statement& query : application_.invariant.statements) {
+    for (const SqlFile::Statement& query : application_.invariant.statements) {
       queries.push_back(query.sql);
     }
     return queries;
@@ -63,12 +63,12 @@ class ApplicationWorkload : public CheckedWorkload {
 
   void Step(RovingSession& session, env::Random& random, int64_t id) override {
     Variables variables = {{"id", std::to_string(id)}};
-    for (const Script::Draw& draw : application_.load.draws) {
+    for (const SqlFile::Draw& draw : application_.load.draws) {
       const uint64_t offset = random.Uniform(static_cast<uint64_t>(draw.high - draw.low) + 1);
       variables[draw.name] = std::to_string(draw.low + static_cast<int64_t>(offset));
     }
     Transact(run_, session, id, "BEGIN ISOLATION LEVEL READ COMMITTED",
-             [&](Connection& connection) { return RunScript(connection, variables); });
+             [&](Connection& connection) { return RunLoadFile(connection, variables); });
   }
 
   Answer Observe(Connection& connection, const std::string& writer, env::Random& random) override {
@@ -88,7 +88,8 @@ class ApplicationWorkload : public CheckedWorkload {
 
   void Check(const std::vector<FinalTables>& states, WorkloadReport* report) override {
     for (const FinalTables& state : states) {
-      for (size_t i = 1; i < state.tables.size(); i++) ReportViolations(state.tables[i], state.writer);
+      for (size_t i = 1; i < state.tables.size(); i++)
+        ReportViolations(state.tables[i], state.writer);
     }
     // The caller reports writers whose tables differ, so one journal stands for all.
     const auto told = run_.history.transfers();
@@ -113,9 +114,9 @@ class ApplicationWorkload : public CheckedWorkload {
   }
 
  private:
-  Answer RunScript(Connection& connection, Variables variables) {
+  Answer RunLoadFile(Connection& connection, Variables variables) {
     Answer answer;
-    for (const Script::Statement& statement : application_.load.statements) {
+    for (const SqlFile::Statement& statement : application_.load.statements) {
       const BoundStatement bound = BindVariables(statement.sql, variables);
       answer = connection.Execute(bound.sql, bound.parameters, run_.options.statement_timeout);
       if (answer.ok && statement.stores_row && answer.rows.size() != 1) {
@@ -146,7 +147,7 @@ class ApplicationWorkload : public CheckedWorkload {
   Answer CheckInvariant(Connection& connection, const std::string& writer) {
     const env::MonotonicTime began = env::SystemClock().Monotonic();
     Answer answer;
-    for (const Script::Statement& query : application_.invariant.statements) {
+    for (const SqlFile::Statement& query : application_.invariant.statements) {
       answer = connection.Execute(query.sql, {}, run_.options.check_timeout / 4);
       if (!answer.ok) return answer;
       ReportViolations(answer.rows, writer);
@@ -184,9 +185,9 @@ std::vector<std::string> ExampleTypes() {
 
 Result<Application> LoadApplication(const WorkloadOptions& options) {
   Application application;
-  ASSIGN_OR_RETURN(application.schema, LoadScript(options, "schema.sql"));
-  ASSIGN_OR_RETURN(application.load, LoadScript(options, "load.sql"));
-  ASSIGN_OR_RETURN(application.invariant, LoadScript(options, "invariant.sql"));
+  ASSIGN_OR_RETURN(application.schema, LoadSqlFile(options, "schema.sql"));
+  ASSIGN_OR_RETURN(application.load, LoadSqlFile(options, "load.sql"));
+  ASSIGN_OR_RETURN(application.invariant, LoadSqlFile(options, "invariant.sql"));
   if (application.load.journal.empty()) {
     return InvalidArgument("load.sql lacks a line `-- journal: <table>`");
   }

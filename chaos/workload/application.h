@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "chaos/workload/checked_workload.h"
-#include "chaos/workload/script.h"
+#include "chaos/workload/sql_file.h"
 
 namespace borealis::chaos {
 
 struct Application {
-  Script schema, load, invariant;
+  SqlFile schema, load, invariant;
 };
 
 // Returns the names of the examples that are compiled in, as workload types: "Shop" and so on.

@@ -2,31 +2,33 @@
 
 #include <gtest/gtest.h>
 
+#include "chaos/workload/pacing.h"
+
 namespace borealis::chaos {
 namespace {
 
-TEST(Script, EndsStatementsOnlyOutsideQuotesAndComments) {
-  const Script script = *ParseScript(
+TEST(SqlFile, EndsStatementsOnlyOutsideQuotesAndComments) {
+  const SqlFile parsed = *ParseSqlFile(
       "-- journal: orders\n\\set n random(-1, 5)\n\n"
       "SELECT 'a;\nb;' AS x -- not here;\n FROM t \\gset\n"
       "DO $$ BEGIN\n NULL;\n END $$; -- it's done\n");
-  EXPECT_EQ(script.journal, "orders");
-  EXPECT_EQ(script.draws.at(0).low, -1);
-  ASSERT_EQ(script.statements.size(), 2U);
-  EXPECT_EQ(script.statements[0].sql, "SELECT 'a;\nb;' AS x -- not here;\n FROM t ");
-  EXPECT_TRUE(script.statements[0].stores_row);
-  EXPECT_EQ(script.statements[1].sql, "DO $$ BEGIN\n NULL;\n END $$");
+  EXPECT_EQ(parsed.journal, "orders");
+  EXPECT_EQ(parsed.draws.at(0).low, -1);
+  ASSERT_EQ(parsed.statements.size(), 2U);
+  EXPECT_EQ(parsed.statements[0].sql, "SELECT 'a;\nb;' AS x -- not here;\n FROM t ");
+  EXPECT_TRUE(parsed.statements[0].stores_row);
+  EXPECT_EQ(parsed.statements[1].sql, "DO $$ BEGIN\n NULL;\n END $$");
 }
 
-TEST(Script, RefusesWhatItDoesNotKnow) {
+TEST(SqlFile, RefusesWhatItDoesNotKnow) {
   for (const char* text : {"", "SELECT 1", "SELECT ';", "\\sleep 1\nSELECT 1;",
                            "\\set n random(2, 1)\nSELECT 1;", "\\set n random(1, 2) * 3\nSELECT 1;",
                            "\\set n random(1, 99999999999999999999)\nSELECT 1;"}) {
-    EXPECT_EQ(ParseScript(text).code(), Code::kInvalidArgument) << text;
+    EXPECT_EQ(ParseSqlFile(text).code(), Code::kInvalidArgument) << text;
   }
 }
 
-TEST(Script, SendsVariablesAsParameters) {
+TEST(SqlFile, SendsVariablesAsParameters) {
   const BoundStatement bound =
       BindVariables("SELECT :a::text, ':a', a[1:ab], :text -- :a", {{"a", "'"}, {"text", "2"}});
   EXPECT_EQ(bound.sql, "SELECT $1::text, ':a', a[1:ab], $2 -- :a");
@@ -56,13 +58,6 @@ TEST(Arrivals, KeepTheirRateHoweverLateClientsAsk) {
   Arrivals arrivals(start, 1000, 1);
   for (int n = 1; n < 10'000; n++) arrivals.Next(late);
   EXPECT_NEAR(std::chrono::duration<double>(arrivals.Next(late) - start).count(), 10, 0.4);
-}
-
-TEST(LatencyMeter, HasExactPercentiles) {
-  LatencyMeter meter;
-  for (int us = 200; us > 0; us--) meter.Record(env::Duration(us));
-  EXPECT_EQ(meter.Report().p50, env::Duration(100));
-  EXPECT_EQ(meter.Report().p99, env::Duration(198));
 }
 
 }  // namespace

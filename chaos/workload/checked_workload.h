@@ -18,7 +18,7 @@ struct Table {
 struct FinalTables {
   using Rows = std::vector<std::vector<std::string>>;
   std::string writer;
-  std::vector<Rows> tables;  // In the order of Tables(), each sorted as text.
+  std::vector<Rows> tables;  // Those of Tables(), then of FinalQueries(), each sorted as text.
 };
 
 // Step and Observe run on many threads at once; Check runs after they have ended.
@@ -29,6 +29,10 @@ class CheckedWorkload {
   virtual std::vector<Table> Tables() const = 0;
   // Returns the statements that follow CREATE TABLE. Repeating one must fail or change nothing.
   virtual std::vector<std::string> SetUp() const { return {}; }
+  // Returns the statements that drop what SetUp made beside the tables.
+  virtual std::vector<std::string> TearDown() const { return {}; }
+  // Returns the queries whose rows Check gets after those of the tables.
+  virtual std::vector<std::string> FinalQueries() const { return {}; }
   // Runs one transaction by Transact. No other transaction has the same `id`.
   virtual void Step(RovingSession& session, env::Random& random, int64_t id) = 0;
   // Checks that a new snapshot on `writer` holds what was acknowledged before. Returns the answer

@@ -64,4 +64,14 @@ env::Duration GapMeter::MaxWithin(env::MonotonicTime end, env::Duration from,
   return longest;
 }
 
+std::vector<uint64_t> GapMeter::CountsBy(env::Duration step, env::MonotonicTime end) const {
+  std::vector<uint64_t> counts(static_cast<size_t>((end - start_) / step));
+  const std::lock_guard lock(mu_);
+  for (const env::MonotonicTime when : acknowledged_) {
+    const auto index = static_cast<size_t>((when - start_) / step);
+    if (index < counts.size()) counts[index]++;
+  }
+  return counts;
+}
+
 }  // namespace borealis::chaos

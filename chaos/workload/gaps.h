@@ -31,6 +31,8 @@ class GapMeter {
   env::Duration P99OverSeconds(env::MonotonicTime end) const;
   // The longest gap that touches [from, to), both measured from the start.
   env::Duration MaxWithin(env::MonotonicTime end, env::Duration from, env::Duration to) const;
+  // Returns the number of acknowledgements in each whole `step` from the start to `end`.
+  std::vector<uint64_t> CountsBy(env::Duration step, env::MonotonicTime end) const;
 
  private:
   std::vector<Gap> All(env::MonotonicTime end) const;

@@ -1,9 +1,8 @@
-// Offers a load at a fixed rate, and measures how long its transactions take.
+// Offers a load at a fixed rate.
 #pragma once
 
 #include <cstdint>
 #include <mutex>
-#include <vector>
 
 #include "common/env/clock.h"
 #include "common/env/random.h"
@@ -26,22 +25,6 @@ class Arrivals {
   std::mutex mu_;
   env::SeededRandom random_;  // guarded by mu_
   double seconds_ = 0;        // guarded by mu_
-};
-
-struct LatencyReport {
-  uint64_t count = 0;
-  env::Duration p50{}, p99{}, max{};
-};
-
-// Keeps every sample, so its percentiles are exact. Thread-safe.
-class LatencyMeter {
- public:
-  void Record(env::Duration latency);
-  LatencyReport Report();
-
- private:
-  std::mutex mu_;
-  std::vector<env::Duration> samples_;  // guarded by mu_
 };
 
 }  // namespace borealis::chaos

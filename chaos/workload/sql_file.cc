@@ -1,4 +1,4 @@
-#include "chaos/workload/script.h"
+#include "chaos/workload/sql_file.h"
 
 #include <algorithm>
 #include <cctype>
@@ -16,10 +16,10 @@ std::string_view TrimmedLine(std::string_view line) {
   return line.substr(0, line.find_last_not_of(kBlanks) + 1);
 }
 
-Result<Script::Draw> ParseDraw(const std::string& line) {
+Result<SqlFile::Draw> ParseDraw(const std::string& line) {
   constexpr int64_t kBound = 999'999'999'999'999;
   char name[64] = {};
-  Script::Draw draw;
+  SqlFile::Draw draw;
   int length = 0;
   // NOLINTNEXTLINE(cert-err34-c): the widths rule out an overflow.
   std::sscanf(line.c_str(), "\\set %63[A-Za-z0-9_] random( %17" SCNd64 " , %17" SCNd64 " )%n", name,
@@ -51,8 +51,8 @@ std::string_view CodeOf(std::string_view sql) {
   for (size_t at = 0; at < sql.size();) {
     const size_t opaque = OpaqueLength(sql.substr(at));
     if (opaque == std::string_view::npos) return {};
-    const bool code = !sql.substr(at).starts_with("--") &&
-                      std::isspace(static_cast<unsigned char>(sql[at])) == 0;
+    const bool code =
+        !sql.substr(at).starts_with("--") && std::isspace(static_cast<unsigned char>(sql[at])) == 0;
     at += std::max<size_t>(opaque, 1);
     if (code) end = at;
   }
@@ -61,9 +61,9 @@ std::string_view CodeOf(std::string_view sql) {
 
 }  // namespace
 
-Result<Script> ParseScript(const std::string& text) {
+Result<SqlFile> ParseSqlFile(const std::string& text) {
   constexpr std::string_view kJournal = "-- journal:", kStore = "\\gset";
-  Script script;
+  SqlFile parsed;
   std::string pending;
   std::istringstream lines(text);
   int number = 0;
@@ -71,25 +71,25 @@ Result<Script> ParseScript(const std::string& text) {
     ++number;
     const std::string_view line = TrimmedLine(whole);
     if (pending.empty() && line.starts_with('\\')) {
-      Result<Script::Draw> draw = ParseDraw(std::string(line));
+      Result<SqlFile::Draw> draw = ParseDraw(std::string(line));
       if (!draw.ok()) return draw.status().WithContext("line " + std::to_string(number));
-      script.draws.push_back(std::move(*draw));
+      parsed.draws.push_back(std::move(*draw));
     } else if (pending.empty() && line.starts_with(kJournal)) {
-      script.journal = TrimmedLine(line.substr(kJournal.size()));
+      parsed.journal = TrimmedLine(line.substr(kJournal.size()));
     } else if (!pending.empty() || !(line.empty() || line.starts_with("--"))) {
       pending += whole + "\n";
       if (line.find(';') == line.npos && line.find(kStore) == line.npos) continue;
       const std::string_view code = CodeOf(pending);
       const bool stores = code.ends_with(kStore);
       if (!stores && !code.ends_with(';')) continue;
-      script.statements.push_back(
+      parsed.statements.push_back(
           {std::string(code.substr(0, code.size() - (stores ? kStore.size() : 1))), stores});
       pending.clear();
     }
   }
   if (!pending.empty()) return InvalidArgument("the last statement ends in neither ; nor \\gset");
-  if (script.statements.empty()) return InvalidArgument("there is no statement");
-  return script;
+  if (parsed.statements.empty()) return InvalidArgument("there is no statement");
+  return parsed;
 }
 
 BoundStatement BindVariables(const std::string& sql, const Variables& variables) {

@@ -14,7 +14,7 @@
 
 namespace borealis::chaos {
 
-struct Script {
+struct SqlFile {
   struct Draw {
     std::string name;
     int64_t low = 0, high = 0;
@@ -29,7 +29,7 @@ struct Script {
 };
 
 // Fails with kInvalidArgument, naming the line.
-Result<Script> ParseScript(const std::string& text);
+Result<SqlFile> ParseSqlFile(const std::string& text);
 
 using Variables = std::map<std::string, std::string>;
 

@@ -9,6 +9,12 @@ namespace {
 
 constexpr env::Duration kTablesRetryPause = std::chrono::milliseconds(200);
 
+// Returns whether the statement itself is at fault, so that trying again would not help.
+bool IsWrongStatement(const Answer& answer) {
+  return answer.sqlstate.starts_with("42") || answer.sqlstate.starts_with("22") ||
+         answer.sqlstate == "0A000";
+}
+
 // Runs each statement on any writer that takes it.
 Status RunStatements(const WorkloadOptions& options, const std::vector<std::string>& statements) {
   const auto deadline = env::SystemClock().Monotonic() + options.check_timeout;
@@ -23,6 +29,7 @@ Status RunStatements(const WorkloadOptions& options, const std::vector<std::stri
       }
       // An attempt whose answer was lost may have worked: then the next one says so.
       if (answer.ok || answer.sqlstate == "42P07" || answer.sqlstate == "23505") break;
+      if (IsWrongStatement(answer)) return InvalidArgument(answer.sqlstate + " " + answer.message);
       if (env::SystemClock().Monotonic() >= deadline) {
         return Unavailable(answer.sqlstate + " " + answer.message);
       }
@@ -34,18 +41,22 @@ Status RunStatements(const WorkloadOptions& options, const std::vector<std::stri
 }
 
 Result<FinalTables> ReadTablesOnce(const WorkloadOptions& options, const Target& target,
-                                   const std::vector<Table>& tables) {
+                                   const CheckedWorkload& workload) {
   ASSIGN_OR_RETURN(auto connection,
                    Connection::Open(target, options.credentials, options.connect_timeout));
   const auto execute = [&](const std::string& sql) -> Result<FinalTables::Rows> {
     Answer answer = connection->Execute(sql, {}, options.check_timeout / 4);
     if (answer.ok) return std::move(answer.rows);
+    if (IsWrongStatement(answer)) return InvalidArgument(answer.sqlstate + " " + answer.message);
     return Unavailable("writer " + target.name + ": " + answer.sqlstate + " " + answer.message);
   };
   RETURN_IF_ERROR(execute("BEGIN ISOLATION LEVEL REPEATABLE READ").status());
   FinalTables state{target.name, {}};
-  for (const Table& table : tables) {
-    ASSIGN_OR_RETURN(FinalTables::Rows rows, execute("SELECT * FROM " + table.name));
+  std::vector<std::string> queries;
+  for (const Table& table : workload.Tables()) queries.push_back("SELECT * FROM " + table.name);
+  for (std::string& query : workload.FinalQueries()) queries.push_back(std::move(query));
+  for (const std::string& query : queries) {
+    ASSIGN_OR_RETURN(FinalTables::Rows rows, execute(query));
     std::sort(rows.begin(), rows.end());
     state.tables.push_back(std::move(rows));
   }
@@ -56,7 +67,7 @@ Result<FinalTables> ReadTablesOnce(const WorkloadOptions& options, const Target&
 }  // namespace
 
 Status DropTables(const WorkloadOptions& options, const CheckedWorkload& workload) {
-  std::vector<std::string> statements;
+  std::vector<std::string> statements = workload.TearDown();
   for (const Table& table : workload.Tables()) {
     statements.push_back("DROP TABLE IF EXISTS " + table.name);
   }
@@ -78,10 +89,11 @@ Result<std::vector<FinalTables>> ReadFinalTables(const WorkloadOptions& options,
   std::vector<FinalTables> states;
   for (const Target& target : options.targets) {
     const auto deadline = env::SystemClock().Monotonic() + options.check_timeout;
-    Result<FinalTables> state = ReadTablesOnce(options, target, workload.Tables());
-    while (!state.ok() && env::SystemClock().Monotonic() < deadline) {
+    Result<FinalTables> state = ReadTablesOnce(options, target, workload);
+    while (!state.ok() && state.code() != Code::kInvalidArgument &&
+           env::SystemClock().Monotonic() < deadline) {
       env::BlockThreadFor(kTablesRetryPause);
-      state = ReadTablesOnce(options, target, workload.Tables());
+      state = ReadTablesOnce(options, target, workload);
     }
     RETURN_IF_ERROR(state.status());
     states.push_back(std::move(*state));

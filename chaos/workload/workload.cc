@@ -4,7 +4,9 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "chaos/workload/application.h"
 #include "chaos/workload/checked_workload.h"
+#include "chaos/workload/pacing.h"
 #include "chaos/workload/tables.h"
 #include "common/env/thread.h"
 
@@ -25,17 +27,53 @@ constexpr WorkloadType kWorkloadTypes[] = {{"Bank", MakeBank},
                                            {"Queue", MakeQueue},
                                            {"SQL", MakeScript}};
 
-void RunClient(WorkloadRun& run, CheckedWorkload& workload, int client) {
+// Holds the schedule that the clients share, and what they measure.
+struct Traffic {
+  Traffic(const WorkloadOptions& options, env::MonotonicTime start)
+      : arrivals(start, options.rate, options.seed),
+        surge_from(start + options.duration / 3),
+        surge_until(options.surge > 1 ? surge_from + options.duration / 3 : surge_from) {
+    latency.MeasureBetween(start, env::MonotonicTime::max());
+    surge_latency.MeasureBetween(start, env::MonotonicTime::max());
+  }
+
+  Arrivals arrivals;
+  const env::MonotonicTime surge_from, surge_until;
+  LoadMeter latency, surge_latency;
+  std::atomic<uint64_t> connected{0};
+};
+
+// Returns false if the run stops first.
+bool AwaitMoment(const WorkloadRun& run, env::MonotonicTime moment) {
+  while (!run.stop) {
+    const env::Duration left = moment - env::SystemClock().Monotonic();
+    if (left <= env::Duration(0)) return true;
+    env::BlockThreadFor(std::min<env::Duration>(left, std::chrono::milliseconds(100)));
+  }
+  return false;
+}
+
+void RunClient(WorkloadRun& run, CheckedWorkload& workload, Traffic& traffic, int client) {
+  const env::Clock& clock = env::SystemClock();
+  const bool surges = client >= run.options.clients;
+  if (surges && !AwaitMoment(run, traffic.surge_from)) return;
   env::SeededRandom random(run.options.seed * 1000 + static_cast<uint64_t>(client));
   RovingSession session(run.options, static_cast<size_t>(client));
+  if (session.Get() != nullptr && (!surges || clock.Monotonic() < traffic.surge_until)) {
+    traffic.connected++;
+  }
   int64_t id = client * kIdsPerClient;
   // Clients that only ever move on end up on one writer after a few faults: nothing conflicts
   // across writers any more, and that writer's absence looks like the cluster's. Knocking at one
   // that is still away takes time, so it is done only where each writer has a client that writes
   // meanwhile.
   const bool returns = static_cast<size_t>(run.options.clients) >= run.options.targets.size();
-  while (!run.stop) {
+  while (!surges || clock.Monotonic() < traffic.surge_until) {
+    const env::MonotonicTime arrival = traffic.arrivals.Next(clock.Monotonic());
+    if (!AwaitMoment(run, arrival)) return;
     workload.Step(session, random, ++id);
+    const bool in_surge = arrival >= traffic.surge_from && arrival < traffic.surge_until;
+    (in_surge ? traffic.surge_latency : traffic.latency).Succeeded(arrival, clock.Monotonic());
     if (returns) session.ReturnIfDue();
   }
 }
@@ -60,12 +98,12 @@ void RunReader(WorkloadRun& run, CheckedWorkload& workload, size_t writer) {
 }
 
 // Returns when the load ended.
-env::MonotonicTime RunLoad(WorkloadRun& run, CheckedWorkload& workload, env::MonotonicTime start,
-                           const WorkloadEvents& events) {
+env::MonotonicTime RunLoad(WorkloadRun& run, CheckedWorkload& workload, Traffic& traffic,
+                           env::MonotonicTime start, const WorkloadEvents& events) {
   const env::MonotonicTime last = start + run.options.duration;
   std::vector<env::Thread> threads;
-  for (int client = 0; client < run.options.clients; client++) {
-    threads.emplace_back("client", [&, client] { RunClient(run, workload, client); });
+  for (int client = 0; client < run.options.clients * run.options.surge; client++) {
+    threads.emplace_back("client", [&, client] { RunClient(run, workload, traffic, client); });
   }
   for (size_t writer = 0; writer < run.options.targets.size(); writer++) {
     threads.emplace_back("reader", [&, writer] { RunReader(run, workload, writer); });
@@ -124,6 +162,45 @@ std::string ReportText(const nlohmann::json& json) {
   return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
+void ReportTraffic(const WorkloadRun& run, Traffic& traffic, env::MonotonicTime end,
+                   WorkloadReport* report) {
+  constexpr env::Duration kStepUnit = std::chrono::milliseconds(250);
+  constexpr int kStepsMax = 120;
+  report->latency = traffic.latency.Figures(end);
+  report->surge_latency = traffic.surge_latency.Figures(end);
+  report->surge_clients = run.options.surge > 1 ? traffic.connected.load() : 0;
+  report->throughput_step =
+      kStepUnit * (1 + (report->ran - env::Duration(1)) / (kStepUnit * kStepsMax));
+  report->throughput = run.gaps.CountsBy(report->throughput_step, end);
+}
+
+Result<std::unique_ptr<CheckedWorkload>> MakeWorkload(WorkloadRun& run, WorkloadOptions* options) {
+  for (const WorkloadType& type : kWorkloadTypes) {
+    if (options->application_dir.empty() && options->type == type.name) return type.make(run);
+  }
+  ASSIGN_OR_RETURN(Application application, LoadApplication(*options));
+  options->credentials.options = ApplicationSettings(*options);
+  return MakeApplication(run, std::move(application));
+}
+
+nlohmann::json LatencyJson(const LoadFigures& latency) {
+  return {{"p50Us", latency.p50.count()}, {"p99Us", latency.p99.count()}};
+}
+
+// Kubernetes keeps only 4096 bytes of a container's termination message.
+std::string FitReport(nlohmann::json json) {
+  const auto too_long = [&json] { return ReportText(json).size() > 4000; };
+  const auto shorten = [&](const char* list, size_t least) {
+    while (too_long() && json[list].size() > least) json[list].erase(json[list].size() - 1);
+  };
+  shorten("gaps", 0);
+  shorten("findings", 3);
+  if (too_long()) json.erase("throughput");
+  shorten("findings", 0);
+  if (too_long()) json.erase("latency");
+  return ReportText(json);
+}
+
 }  // namespace
 
 std::string WorkloadReport::ToJson() const {
@@ -150,21 +227,22 @@ std::string WorkloadReport::ToJson() const {
                                 {"writeGapMs", Milliseconds(fault.write_gap)}});
   }
   if (load) json["load"] = LoadJson(*load);
-  // Kubernetes keeps only 4096 bytes of a container's termination message.
-  for (const char* list : {"gaps", "findings"}) {
-    while (ReportText(json).size() > 4000 && !json[list].empty())
-      json[list].erase(json[list].size() - 1);
+  json["latency"] = LatencyJson(latency);
+  json["throughput"] = {{"stepMs", Milliseconds(throughput_step)}, {"acknowledged", throughput}};
+  if (surge_clients > 0) {
+    json["surge"] = {{"clients", surge_clients}, {"latency", LatencyJson(surge_latency)}};
   }
-  return ReportText(json);
+  return FitReport(std::move(json));
 }
 
 std::vector<std::string> WorkloadTypes() {
   std::vector<std::string> names;
   for (const WorkloadType& type : kWorkloadTypes) names.emplace_back(type.name);
+  for (std::string& example : ExampleTypes()) names.push_back(std::move(example));
   return names;
 }
 
-Result<WorkloadReport> RunWorkload(const WorkloadOptions& options, const WorkloadEvents& events) {
+Result<WorkloadReport> RunWorkload(WorkloadOptions options, const WorkloadEvents& events) {
   if (options.targets.empty() || options.clients < 1 || options.accounts < 2) {
     return InvalidArgument("a workload needs a writer, a client and two accounts at least");
   }
@@ -172,17 +250,14 @@ Result<WorkloadReport> RunWorkload(const WorkloadOptions& options, const Workloa
     return InvalidArgument("the workload SQL needs a script, and the others take none");
   }
   WorkloadRun run{options, {}, GapMeter({}), {}, {}, {}, 0, 0};
-  std::unique_ptr<CheckedWorkload> workload;
-  for (const WorkloadType& type : kWorkloadTypes) {
-    if (options.type == type.name) workload = type.make(run);
-  }
-  if (workload == nullptr) return InvalidArgument("unknown workload " + options.type);
+  ASSIGN_OR_RETURN(const auto workload, MakeWorkload(run, &options));
   RETURN_IF_ERROR(MakeTables(options, *workload));
   const env::MonotonicTime start = env::SystemClock().Monotonic();
   run.gaps.StartAt(start);
   if (options.warmup) run.meter.MeasureBetween(start + *options.warmup, start + options.duration);
   if (events.started) events.started();
-  const env::MonotonicTime end = RunLoad(run, *workload, start, events);
+  Traffic traffic(options, start);
+  const env::MonotonicTime end = RunLoad(run, *workload, traffic, start, events);
   if (events.verifying) events.verifying();
 
   WorkloadReport report;
@@ -190,6 +265,7 @@ Result<WorkloadReport> RunWorkload(const WorkloadOptions& options, const Workloa
   report.acknowledged = run.history.acknowledged();
   report.errors = run.history.errors();
   ReportGaps(run, end, report.ran, &report);
+  ReportTraffic(run, traffic, end, &report);
   if (options.warmup) report.load = run.meter.Figures(end);
   for (const auto& [id, told] : run.history.transfers()) report.in_doubt += told == Told::kInDoubt;
   ASSIGN_OR_RETURN(const std::vector<FinalTables> states, ReadFinalTables(options, *workload));

@@ -35,6 +35,11 @@ struct WorkloadOptions {
   env::Duration check_timeout = std::chrono::seconds(120);  // for each step of the final check
   uint64_t seed = 1;
   std::vector<PlannedFault> faults;
+  std::string application_dir;    // An application's files; then `type` does not count.
+  bool check_during_load = true;  // Whether an application's invariant is also checked meanwhile.
+  int64_t rate = 0;               // Transactions a second, of all clients; 0: as many as they can.
+  // During the middle third of the run there are so many times the clients. The rate stays.
+  int surge = 1;
   Script script;  // of the type SQL
   // If set, the report has the figures of the load from this time of the run on.
   std::optional<env::Duration> warmup;
@@ -61,6 +66,11 @@ struct WorkloadReport {
   std::vector<FaultReport> faults;
   std::vector<std::string> findings;  // sentences about what was wrong, at most 20
   env::Duration ran{};
+  LoadFigures latency;         // from their arrival, of the transactions outside the surge
+  LoadFigures surge_latency;   // of the others
+  uint64_t surge_clients = 0;  // those that had a connection during the surge
+  env::Duration throughput_step{};
+  std::vector<uint64_t> throughput;  // acknowledgements in each step
   std::optional<LoadFigures> load;
 
   std::string ToJson() const;
@@ -79,6 +89,6 @@ std::vector<std::string> WorkloadTypes();
 
 // Runs the whole workload: set-up, load, checks. An error only when the tables could not be made or
 // the final check could not be done in time: then nothing is known. Blocks the calling thread.
-Result<WorkloadReport> RunWorkload(const WorkloadOptions& options, const WorkloadEvents& events);
+Result<WorkloadReport> RunWorkload(WorkloadOptions options, const WorkloadEvents& events);
 
 }  // namespace borealis::chaos

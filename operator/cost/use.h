@@ -15,8 +15,8 @@ struct PodUse {
 };
 
 struct Use {
-  PodUse writer, member;              // readers count as writers, whose resources they have
-  double writers_cpu_millicores = 0;  // of all writers together
+  PodUse writer, member;                // readers count as writers, whose resources they have
+  double writers_cpu_millicores = 0;    // of all writers together
   double writers_sessions_percent = 0;  // the same, of one writer's max_connections
   bool idle = true;                     // no client ran a statement
 };

@@ -139,7 +139,7 @@ std::vector<AlarmTracker::Firing> AlarmTracker::Update(const std::vector<Alarm>&
     const Readings::Value& value = readings.*alarm.reading;
     const auto before = crossings_.find(alarm.name);
     const bool was_crossed = before != crossings_.end();
-    const bool crossed = !value ? was_crossed
+    const bool crossed = !value                  ? was_crossed
                          : alarm.fires == kAbove ? *value > alarm.threshold
                                                  : *value < alarm.threshold;
     if (!crossed) continue;

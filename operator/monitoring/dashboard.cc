@@ -60,11 +60,12 @@ PanelRow StoragePanels(const api::Cluster& cluster) {
 }
 
 PanelRow ResourcePanels() {
-  return {"Resources",
-          {{"CPU cores", "short", PodRate("process_cpu_seconds")},
-           {"Memory", "bytes", PodGauge("process_memory_bytes")},
-           {"Volume used", "percentunit",
-            "1 - " + PodGauge("storage_disk_free_bytes") + " / " + PodGauge("storage_disk_bytes")}}};
+  return {
+      "Resources",
+      {{"CPU cores", "short", PodRate("process_cpu_seconds")},
+       {"Memory", "bytes", PodGauge("process_memory_bytes")},
+       {"Volume used", "percentunit",
+        "1 - " + PodGauge("storage_disk_free_bytes") + " / " + PodGauge("storage_disk_bytes")}}};
 }
 
 // Has only the panels whose series the cluster has.
@@ -72,9 +73,10 @@ PanelRow UpkeepPanels(const api::Cluster& cluster) {
   PanelRow row = {"Backups and certificates", {}};
   if (!cluster.At("/backup").is_null()) {
     const auto age = [](const char* metric) { return "time() - (" + PodGauge(metric) + " > 0)"; };
-    row.panels = {{"Age of the newest restorable time", "s", age("backup_restorable_until_seconds")},
-                  {"Age of the newest base backup", "s", age("backup_last_base_seconds")},
-                  {"Archive size", "bytes", PodGauge("backup_archive_bytes")}};
+    row.panels = {
+        {"Age of the newest restorable time", "s", age("backup_restorable_until_seconds")},
+        {"Age of the newest base backup", "s", age("backup_last_base_seconds")},
+        {"Archive size", "bytes", PodGauge("backup_archive_bytes")}};
   }
   if (cluster.At("/tls/mode") != "Disabled") {
     row.panels.push_back(

@@ -97,8 +97,8 @@ Json DashboardConfigMap(const api::Cluster& cluster) {
 }
 
 Json GrafanaDashboard(const api::Cluster& cluster) {
-  Json object =
-      MonitoringObject(cluster, "grafana.integreatly.org/v1beta1", "GrafanaDashboard", cluster.name);
+  Json object = MonitoringObject(cluster, "grafana.integreatly.org/v1beta1", "GrafanaDashboard",
+                                 cluster.name);
   const Json& given = cluster.At("/monitoring/grafanaLabels");
   const Json labels = given.empty() ? Json{{"dashboards", "grafana"}} : given;
   object["spec"] = {

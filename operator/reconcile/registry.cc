@@ -33,7 +33,7 @@ const std::vector<Feature>& Features() {
       ReadersFeature(),       TlsFeature(),         SecretsFeature(),        ParametersFeature(),
       NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(),      ArchiveFeature(),
       LevelFeature(),         CapacityFeature(),    ForceBootstrapFeature(), DrillFeature(),
-      MonitoringFeature(), AlarmsFeature(), CostFeature(),
+      MonitoringFeature(),    AlarmsFeature(),      CostFeature(),
   };
   return features;
 }

@@ -33,9 +33,11 @@ void ReadPods(const Run& run, Readings* readings) {
     const auto disk_bytes = static_cast<double>(beat.disk_bytes);
     latency = std::max(latency, static_cast<double>(beat.load.commit_p99_us) / 1e6);
     memory = std::max(memory, ShareOf(vitals.memory_bytes, vitals.memory_limit_bytes));
-    disk = std::max(disk, ShareOf(disk_bytes - static_cast<double>(beat.disk_free_bytes), disk_bytes));
+    disk =
+        std::max(disk, ShareOf(disk_bytes - static_cast<double>(beat.disk_free_bytes), disk_bytes));
     slot = std::max(slot, vitals.slot_retention);
-    if (vitals.certificate_expiry > 0) certificate = std::min(certificate, vitals.certificate_expiry);
+    if (vitals.certificate_expiry > 0)
+      certificate = std::min(certificate, vitals.certificate_expiry);
   }
   readings->commit_p99_seconds = latency;
   readings->memory_ratio = memory;
@@ -105,10 +107,11 @@ Readings TakeReadings(const Run& run, const StatusReport& report) {
   ReadConflicts(run, &readings);
   ReadBackups(run, report, &readings);
   readings.failed_drills = FailedDrills(run);
-  SetClusterGauge(run, "borealis_cluster_failed_drills", "ChaosTests that ended as Failed or Error.",
-                  readings.failed_drills.value_or(0));
+  SetClusterGauge(run, "borealis_cluster_failed_drills",
+                  "ChaosTests that ended as Failed or Error.", readings.failed_drills.value_or(0));
   SetClusterGauge(run, "borealis_cluster_restore_test_failed",
-                  "1 if the latest restore test failed.", readings.failed_restore_tests.value_or(0));
+                  "1 if the latest restore test failed.",
+                  readings.failed_restore_tests.value_or(0));
   return readings;
 }
 

@@ -117,12 +117,12 @@ TEST_F(MonitoringTest, HeartbeatsRaiseTheirAlarms) {
 TEST_F(MonitoringTest, AFailedDrillAlarmsAndIsAMetricWhileTheClusterExists) {
   Healthy();
   const auto drill = [this](const char* name, const char* cluster, const Json& owners) {
-    ASSERT_TRUE(
-        api_.Create(kube::ChaosTests(),
-                    {{"metadata", {{"name", name}, {"namespace", "ns"}, {"ownerReferences", owners}}},
-                     {"spec", {{"clusterRef", {{"name", cluster}}}}},
-                     {"status", {{"phase", "Failed"}}}})
-            .ok());
+    ASSERT_TRUE(api_.Create(kube::ChaosTests(),
+                            {{"metadata",
+                              {{"name", name}, {"namespace", "ns"}, {"ownerReferences", owners}}},
+                             {"spec", {{"clusterRef", {{"name", cluster}}}}},
+                             {"status", {{"phase", "Failed"}}}})
+                    .ok());
   };
   drill("of-another", "other", Json::array());
   drill("earlier-run", "shop", specs::OwnerReferences("ChaosTest", "weekly", "uid"));
