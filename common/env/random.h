@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 
 #include "common/base/bytes.h"
 
@@ -25,6 +26,8 @@ class SeededRandom : public Random {
  public:
   explicit SeededRandom(uint64_t seed);
   uint64_t U64() override;
+  // Exposes the position in the sequence, so that it can be saved and restored.
+  std::span<uint64_t, 4> state() { return state_; }
 
  private:
   uint64_t state_[4];

@@ -5,7 +5,8 @@
 namespace borealis::pki {
 namespace {
 
-constexpr std::string_view kRoles[] = {"member", "writer", "operator", "admin", "chaos", "backup"};
+constexpr std::string_view kRoles[] = {"member", "writer", "operator", "admin",
+                                       "chaos",  "backup", "proxy"};
 constexpr size_t kIdBytesMax = 63;
 constexpr size_t kMemberDigitsMax = 18;  // fits a signed 64-bit number
 
@@ -33,7 +34,7 @@ std::string ToText(const Identity& identity) {
 Result<Identity> ParseIdentity(std::string_view uri) {
   const Status wrong = InvalidArgument(
       "\"" + std::string(uri.substr(0, 200)) +
-      "\" is not borealis://<cluster-uuid>/<member|writer|operator|admin|chaos|backup>/<id>");
+      "\" is not borealis://<cluster-uuid>/<member|writer|operator|admin|chaos|backup|proxy>/<id>");
   if (!uri.starts_with(kUriScheme)) return wrong;
   uri.remove_prefix(kUriScheme.size());
   const size_t first = uri.find('/');

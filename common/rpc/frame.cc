@@ -64,6 +64,8 @@ std::string_view RoleName(Role role) {
       return "chaos";
     case Role::kBackup:
       return "backup";
+    case Role::kProxy:
+      return "proxy";
   }
   return "unknown";
 }
@@ -90,7 +92,7 @@ Result<Hello> DecodeHello(ByteView payload) {
   hello.id = in.U64();
   ByteView name = in.String();
   if (!in.ok()) return Corruption("hello is cut short");
-  if (role < static_cast<uint8_t>(Role::kMember) || role > static_cast<uint8_t>(Role::kBackup)) {
+  if (role < static_cast<uint8_t>(Role::kMember) || role > static_cast<uint8_t>(Role::kProxy)) {
     return Corruption("hello names the unknown role " + std::to_string(role));
   }
   if (name.size() > kNameMax) return Corruption("hello has a name above 255 bytes");

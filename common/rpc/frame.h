@@ -40,7 +40,8 @@ enum class Role : uint8_t {
   kOperator = 3,
   kAdmin = 4,
   kChaos = 5,
-  kBackup = 6
+  kBackup = 6,
+  kProxy = 7
 };
 std::string_view RoleName(Role role);
 

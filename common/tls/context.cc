@@ -109,7 +109,11 @@ Result<SSL_CTX*> MakeContext(const ContextOptions& options) {
   const Material& material = *options.material;
   RETURN_IF_ERROR(UseCertificate(context, material.certificate_pem, options.files->certificate));
   RETURN_IF_ERROR(UseKey(context, material.key_pem, *options.files));
-  if (!options.mutual) return made.release();
+  if (!options.mutual) {
+    // SQL clients are many and mostly idle, and OpenSSL's two buffers take 34 KiB for each.
+    SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
+    return made.release();
+  }
   RETURN_IF_ERROR(UseCa(context, material.ca_pem, options.files->ca));
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, OnVerify);
   SSL_CTX_set_verify_depth(context, kChainDepthMax);

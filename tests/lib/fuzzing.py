@@ -31,6 +31,7 @@ TARGETS = {
     "catalog_descriptors_fuzz": ["writer-node/catalog/encoding.cc", "writer-node/catalog/descriptors.h"],
     "view_definition_fuzz": ["writer-node/catalog/view_definition.cc"],
     "pgwire_messages_fuzz": ["writer-node/pgwire/messages.cc", "writer-node/pgwire/scram.cc"],
+    "pooling_link_fuzz": ["common/pooling"],
     "archive_format_fuzz": ["backup/archive/formats.cc"],
     "copy_fuzz": ["writer-node/executor/copy_parse.cc", "writer-node/executor/copy_parse_binary.cc"],
 }

@@ -224,6 +224,8 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       registry.Bool(Named("read-only", "Makes all sessions read-only, as on a standby."), false);
   const auto read_only_listen = registry.String(
       Named("read-only-listen", "Second address for clients, whose sessions are read-only."), "");
+  const auto proxy_listen =
+      registry.String(Named("proxy-listen", "Address for borealis-proxy; empty: none."), "");
   const auto parameters = tuning::RegisterDirectoryFlag(registry);
   config::ParseCommandLineOrExit(registry, static_cast<int>(rest.size()), rest.data());
 
@@ -234,6 +236,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   flags.tls.mode = tls::ModeOf(tls_mode);
   flags.read_only = *read_only;
   flags.read_only_listen = *read_only_listen;
+  flags.proxy_listen = *proxy_listen;
   flags.storage.writer_name = *name;
   if (flags.storage.writer_name.empty()) Refuse("--name must not be empty");
   Result<ClusterId> id = ClusterId::Parse(*cluster);

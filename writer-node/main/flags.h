@@ -18,6 +18,7 @@ struct Flags {
   std::string listen;
   bool read_only = false;        // applies to `listen`
   std::string read_only_listen;  // may be empty
+  std::string proxy_listen;      // may be empty
   std::string admin_listen;
   std::string http_listen;
   std::string superuser;

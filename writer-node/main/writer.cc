@@ -52,6 +52,7 @@ Writer::Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network,
     : flags_(flags),
       loop_(loop),
       network_(network),
+      cluster_(cluster),
       metrics_(metrics),
       logger_(logger.Component("writer")),
       on_stopped_(std::move(on_stopped)),
@@ -90,6 +91,7 @@ Status Writer::Start() {
   if (!flags_.read_only_listen.empty()) {
     ASSIGN_OR_RETURN(read_only_listener_, Listen(flags_.read_only_listen, /*read_only=*/true));
   }
+  if (!flags_.proxy_listen.empty()) RETURN_IF_ERROR(proxies_.Start(cluster_, flags_.proxy_listen));
   fibers_.Spawn("load", [this] { load_.Run(); });
   fibers_.Spawn("boot", [this] { Boot(); });
   return Status::Ok();
@@ -247,6 +249,7 @@ v1::WriterStatusResponse Writer::Describe() const {
 
 size_t Writer::Drain(env::Duration limit) {
   sessions_.Drain(limit);
+  proxies_.ReportLoad();
   return sessions_.sessions();
 }
 
@@ -255,18 +258,19 @@ void Writer::Shutdown() {
     sessions_.Drain(env::Duration(0));  // the second signal does not wait
     return;
   }
-  sessions_.Drain(flags_.drain_timeout);
+  Drain(flags_.drain_timeout);
   shutdown_ = env::Spawn(loop_, "shutdown", [this] { RunShutdown(); });
 }
 
 void Writer::RunShutdown() {
   // Drain's own timer ends what is left at its deadline.
-  while (sessions_.sessions() > 0) {
+  while (sessions_.sessions() > 0 || proxies_.streams() > 0) {
     if (!env::FiberSleep(milliseconds(5)).ok()) break;
   }
   if (listener_ != nullptr) listener_->Close();
   if (read_only_listener_ != nullptr) read_only_listener_->Close();
   sessions_.Stop();
+  proxies_.Stop();
   if (serving_) {
     const Status status = storage_.FenceSelf(kFenceTimeout);
     if (!status.ok()) logger_.Info("could not end the incarnation", {{"why", status}});

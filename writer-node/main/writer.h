@@ -19,6 +19,7 @@
 #include "writer-node/main/flags.h"
 #include "writer-node/main/load_meter.h"
 #include "writer-node/main/memory_budget.h"
+#include "writer-node/session/pooling/proxy_server.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/storage_client/storage_client.h"
 #include "writer-node/txn/txn.h"
@@ -64,6 +65,7 @@ class Writer {
   const Flags flags_;
   env::Loop& loop_;
   env::Network& network_;
+  env::Network& cluster_;
   const obs::Registry& metrics_;
   obs::Logger logger_;
   const std::function<void()> on_stopped_;
@@ -75,6 +77,9 @@ class Writer {
   catalog::Sweeper sweeper_;
   catalog::AutoAnalyzer analyzer_{&catalog_};
   session::SessionManager sessions_;
+  session::ProxyServer proxies_{&sessions_,
+                                {flags_.storage.cluster, flags_.storage.zone, flags_.read_only,
+                                 [this] { return Ready().ok(); }}};
   LoadMeter load_{&sessions_};
   std::unique_ptr<env::Listener> listener_;
   std::unique_ptr<env::Listener> read_only_listener_;

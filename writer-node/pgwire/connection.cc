@@ -136,6 +136,7 @@ Result<Message> Connection::ReadMessage() {
   message.type = static_cast<FrontendType>(type);
   message.body = ByteView(in_).substr(position_ + 5, length - 4);
   position_ += 1 + length;
+  if (logged_in_) ++messages_read_;
   return message;
 }
 

@@ -46,6 +46,8 @@ class Connection {
   // byte that is no type.
   Result<FrontendType> PeekType();
   void set_logged_in() { logged_in_ = true; }
+  // Returns how many messages have been read since then.
+  uint64_t messages_read() const { return messages_read_; }
   // `check` is asked for room whenever the buffer grows for a long message. Its error ends the
   // read.
   void set_memory_check(std::function<Status(size_t bytes)> check) {
@@ -107,6 +109,7 @@ class Connection {
   std::function<Status(size_t)> memory_check_;
   Encoder out_;
   uint64_t bytes_sent_ = 0;
+  uint64_t messages_read_ = 0;
 };
 
 }  // namespace borealis::pgwire

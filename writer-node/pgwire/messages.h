@@ -153,6 +153,9 @@ class Encoder {
   // Drops what was appended since `size`. Not inside an open row.
   void TruncateTo(size_t size) { buffer_.resize(size); }
 
+  // Appends whole messages that were encoded elsewhere. Not inside an open row.
+  void Raw(ByteView messages) { buffer_ += messages; }
+
   void AuthenticationOk();
   void AuthenticationSasl(const std::vector<std::string>& mechanisms);
   void AuthenticationSaslContinue(ByteView data);

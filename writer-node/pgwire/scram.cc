@@ -258,4 +258,14 @@ std::string ScramClientFinal(std::string_view password, std::string_view client_
   return without_proof + ",p=" + Base64Encode(proof);
 }
 
+Bytes Sign(ByteView key, ByteView data) {
+  return Hmac(key, data);
+}
+
+bool HasSignature(ByteView key, ByteView data, ByteView signature) {
+  const Bytes right = Hmac(key, data);
+  return signature.size() == right.size() &&
+         CRYPTO_memcmp(signature.data(), right.data(), right.size()) == 0;
+}
+
 }  // namespace borealis::pgwire

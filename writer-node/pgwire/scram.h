@@ -80,6 +80,11 @@ class ScramServer {
 std::string ScramClientFinal(std::string_view password, std::string_view client_first_bare,
                              std::string_view server_first, ByteView binding = "n,,");
 
+// Returns the HMAC-SHA-256 of the data: kScramKeyBytes long.
+Bytes Sign(ByteView key, ByteView data);
+// Compares in constant time.
+bool HasSignature(ByteView key, ByteView data, ByteView signature);
+
 std::string Base64Encode(ByteView bytes);
 // Strict: padding required, no white space. kInvalidArgument otherwise.
 Result<Bytes> Base64Decode(std::string_view text);

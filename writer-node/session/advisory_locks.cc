@@ -1,5 +1,7 @@
 #include "writer-node/session/advisory_locks.h"
 
+#include <algorithm>
+
 #include "common/base/check.h"
 
 namespace borealis::session {
@@ -123,6 +125,10 @@ void AdvisoryLocks::RollbackTo(Mark mark) {
     Settle(held, &free);
   }
   Release(free, true);
+}
+
+bool AdvisoryLocks::HoldsAnyForSession() const {
+  return std::ranges::any_of(held_, [](const auto& held) { return held.second.of_session > 0; });
 }
 
 }  // namespace borealis::session

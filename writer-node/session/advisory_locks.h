@@ -44,6 +44,9 @@ class AdvisoryLocks {
   // All of those. `wait`: until they are free, else soon.
   void UnlockAll(bool wait = true);
 
+  // Returns whether any lock outlives the transaction.
+  bool HoldsAnyForSession() const;
+
   // ---- with the transaction
   using Mark = size_t;
   Mark SetMark() const { return of_transaction_.size(); }

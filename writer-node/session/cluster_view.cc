@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "writer-node/session/peer_codec.h"
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -91,12 +92,20 @@ Bytes ClusterView::AnswerSessions(ByteView question) const {
 }
 
 Status ClusterView::Signal(const SessionSignal& signal) {
-  return Ask(Topic::kSignal, PackOne(signal), IsLocal(signal.pid)).status();
+  const bool only_here = signal.kind != SessionSignal::Kind::kCancelPooled && IsLocal(signal.pid);
+  return Ask(Topic::kSignal, PackOne(signal), only_here).status();
 }
 
 Bytes ClusterView::AnswerSignal(ByteView question) const {
   using Kind = SessionSignal::Kind;
   const std::optional<SessionSignal> signal = UnpackQuestion<SessionSignal>(question);
+  if (signal && signal->kind == Kind::kCancelPooled) {
+    const auto has_key = [&](const Session& s) {
+      return s.pooled() != nullptr && s.pooled()->HasCancelKey(signal->pid, signal->secret);
+    };
+    for (Session* session : sessions_->Select(has_key)) session->CancelStatement();
+    return {};
+  }
   Session* session = signal ? sessions_->Find(signal->pid) : nullptr;
   if (session == nullptr) return {};
   if (signal->kind == Kind::kTerminate) {

@@ -24,7 +24,9 @@ class SessionManager;
 inline constexpr int kPidSessionBits = 17;
 
 struct SessionSignal {
-  enum class Kind : uint8_t { kCancelRequest = 1, kCancel = 2, kTerminate = 3 };
+  // kCancelPooled is a cancel request with the key of a proxy's client, whose session may have
+  // moved to any writer since.
+  enum class Kind : uint8_t { kCancelRequest = 1, kCancel = 2, kTerminate = 3, kCancelPooled = 4 };
   Kind kind = Kind::kCancel;
   int32_t pid = 0;
   int32_t secret = 0;  // a cancel request has no effect unless this is the session's

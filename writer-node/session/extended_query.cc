@@ -7,6 +7,7 @@
 // one, is answered after its commit, and may be run again when it lost.
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/errors.h"
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -41,6 +42,7 @@ void Session::HandleExtended(const pgwire::Message& message) {
   }
   status = Explain(std::move(status));
   EndStatement();
+  if (pooled_ != nullptr) pooled_->Report();
   // Before the client has read its answers it gets no more of them.
   const Status sent =
       message.type == FrontendType::kFlush ? connection_.Flush() : connection_.FlushIfLarge();
@@ -89,6 +91,7 @@ sql::SqlStatus Session::HandleParse(ByteView body) {
     if (planned == &prepared.query) prepared.result_types = ResultTypes(*plan);
   }
   prepared_[name] = std::move(prepared);
+  if (pooled_ != nullptr) pooled_->state().PreparedChanged(name);
   connection_.out().ParseComplete();
   return {};
 }
@@ -280,6 +283,7 @@ sql::SqlStatus Session::HandleClose(ByteView body) {
     portals_.erase(name);
   } else {
     prepared_.erase(name);
+    if (pooled_ != nullptr) pooled_->state().PreparedChanged(name);
   }
   connection_.out().CloseComplete();
   return {};
@@ -291,6 +295,7 @@ void Session::HandleSync() {
   if (block_.state() == TransactionBlock::State::kImplicit) {
     BeginStatement();
     StopRuns();
+    const PooledSession::FinalCommit commit(pooled_.get(), PooledSession::FinalCommit::kSilent);
     SqlStatus status = Explain(block_.CommitImplicit(nullptr));
     if (status.ok()) manager_->metrics().commits.Add();
     EndStatement();

@@ -5,6 +5,7 @@
 #include "writer-node/pgwire/scram.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -49,10 +50,13 @@ bool Session::Login() {
   }
   if (!pgwire::ValidUtf8(*user))
     return Refuse("22021", "invalid byte sequence for encoding \"UTF8\"");
-  if (manager_->options().tls_required && connection_.tls() == nullptr) {
+  const bool tls = pooled_ != nullptr ? pooled_->open().client_tls : connection_.tls() != nullptr;
+  if (manager_->options().tls_required && !tls) {
     return Refuse("28000", "this server accepts only connections with TLS (sslmode=require)");
   }
-  if (manager_->draining()) return Refuse("57P03", "the database system is shutting down");
+  if (manager_->draining() && pooled_ == nullptr) {
+    return Refuse("57P03", "the database system is shutting down");
+  }
   if (!manager_->Serves(pid_)) return Refuse("57P03", "the database system is starting up");
   if (packet.version_minor > 0 || !packet.unknown_options.empty()) {
     connection_.out().NegotiateProtocolVersion(3 << 16, packet.unknown_options);
@@ -63,10 +67,9 @@ bool Session::Login() {
 
   user_ = role->name;
   role_oid_ = role->oid;
-  if (!manager_->TakeSlot(role->superuser)) {
-    return Refuse("53300", "sorry, too many clients already");
-  }
-  slot_taken_ = true;
+  // A proxy's client is logged in without a slot too. It waits for one at the proxy.
+  slot_taken_ = manager_->TakeSlot(role->superuser);
+  if (!slot_taken_ && pooled_ == nullptr) return Refuse("53300", "sorry, too many clients already");
   const std::string* database = FindParameter(packet, "database");
   database_ = database == nullptr || database->empty() ? user_ : *database;
   if (const SqlStatus status = EnterDatabase(*snapshot, *role); !status.ok()) return Refuse(status);
@@ -81,6 +84,10 @@ bool Session::Login() {
     return Refuse(status);
   if (const SqlStatus status = ApplyFirstSettings(*snapshot, *role, packet); !status.ok()) {
     return Refuse(status);
+  }
+  if (pooled_ != nullptr) {
+    if (const SqlStatus status = pooled_->LoggedIn(*role, packet); !status.ok())
+      return Refuse(status);
   }
   ReportSettings();
   connection_.out().BackendKeyData(pid_, secret_);
@@ -184,6 +191,7 @@ bool Session::Authenticate(const std::string& user, const catalog::RolePtr& role
     Result<std::string> hash = pki::ServerEndPointHash(connection_.tls()->certificate_pem);
     if (hash.ok()) binding.data = *std::move(hash);
   }
+  if (pooled_ != nullptr) binding.data = pooled_->open().channel_binding;
   std::vector<std::string> mechanisms = {std::string(pgwire::kScramMechanism)};
   if (!binding.data.empty()) {
     mechanisms.insert(mechanisms.begin(), std::string(pgwire::kScramPlusMechanism));

@@ -89,6 +89,7 @@ sql::SqlStatus Notifications::Publish() {
   if (txn->options().read_only || !txn->needs_certification()) {
     txn::TxnOptions options;
     options.quorum_wait = txn->options().quorum_wait;
+    options.gate = txn->options().gate;
     separate = context_.services().txns->Begin(options);
     separate->BeginStatement({.start_local = true});
     txn = separate.get();

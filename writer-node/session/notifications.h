@@ -27,6 +27,8 @@ class Notifications final : public TransactionHooks {
   sql::SqlStatus Send(std::string_view channel, std::string_view payload);
 
   const std::vector<std::string>& channels() const { return channels_; }
+  // Returns whether there are channels, counting those that a running commit adds.
+  bool listens() const { return !subscribed_.empty(); }
   // Waits briefly until everything that was committed before has reached the queue.
   void CatchUp();
   // Returns the next notification for the client, or null. Call it between transactions.

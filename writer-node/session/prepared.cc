@@ -1,4 +1,5 @@
 // Implements PREPARE, EXECUTE and DEALLOCATE.
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -11,6 +12,7 @@ sql::SqlStatus Session::RunPrepare(const parser::PrepareStmt& stmt, const Query&
   }
   Prepared prepared;
   prepared.from_sql = true;
+  prepared.own_text = query.own_text;
   prepared.created = StatementTimestamp();
   if (prepared_.size() >= kPreparedMax) return {"53000", "too many prepared statements"};
   if (!IsPlanned(*stmt.statement)) return sql::FeatureNotSupported("PREPARE of SELECT INTO");
@@ -24,6 +26,7 @@ sql::SqlStatus Session::RunPrepare(const parser::PrepareStmt& stmt, const Query&
   prepared.param_types = ParamTypes(*plan);
   prepared.result_types = ResultTypes(*plan);
   prepared_[stmt.name] = std::move(prepared);
+  if (pooled_ != nullptr) pooled_->state().PreparedChanged(stmt.name);
   return {};
 }
 
@@ -91,6 +94,7 @@ sql::SqlStatus Session::RunDeallocate(const parser::DeallocateStmt& stmt, Outcom
   if (prepared_.erase(stmt.name) == 0) {
     return {"26000", "prepared statement \"" + stmt.name + "\" does not exist"};
   }
+  if (pooled_ != nullptr) pooled_->state().PreparedChanged(stmt.name);
   return {};
 }
 

@@ -4,6 +4,7 @@
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
@@ -70,12 +71,15 @@ Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, i
   virtual_tables_.cursors = [this] { return CursorRows(); };
   virtual_tables_.settings = [this] { return settings_.Describe(); };
   ConnectClusterViews();
+  pooled_ = PooledSession::For(this, connection_.stream());
 }
 
 Session::~Session() = default;
 
 void Session::Run() {
-  if (Login()) Serve();
+  const bool resumes = pooled_ != nullptr && pooled_->open().resume;
+  ready_wanted_ = !resumes;
+  if (resumes ? pooled_->Resume() : Login()) Serve();
   portals_.clear();
   block_.Abandon();
   block_.EndSession();
@@ -85,7 +89,6 @@ void Session::Run() {
 }
 
 void Session::Serve() {
-  ready_wanted_ = true;
   while (!closed_) {
     if (!BeforeRead()) return;
     waiting_ = true;
@@ -107,7 +110,8 @@ void Session::Serve() {
 bool Session::Ending() const {
   const bool idle = block_.state() == IdleState();
   if (terminate_) return !(idle && in_extended_ && connection_.has_buffered_sync());
-  return drain_ && idle && !in_extended_;
+  // A proxy takes its sessions away itself, as it alone knows that no request is on its way.
+  return drain_ && idle && !in_extended_ && pooled_ == nullptr;
 }
 
 // Sends what is due and sets the deadline of the wait. False when the session ends here.
@@ -213,6 +217,7 @@ void Session::ReadyForQuery() {
   SendLockReleases(services_);
   DeliverNotifications(/*catch_up=*/true);
   ReportSettings();
+  if (pooled_ != nullptr) pooled_->ReportReady();
   connection_.out().ReadyForQuery(block_.status());
   if (!connection_.Flush().ok()) closed_ = true;
   idle_since_ = services_.loop->clock().Monotonic();
@@ -285,6 +290,7 @@ void Session::Drain() {
 
 void Session::Terminate() {
   terminate_ = true;
+  if (pooled_ != nullptr && manager_->draining()) pooled_->Leave();
   if (running_) {
     cancel_ = CancelReason::kTerminate;
     cancel_event_.NotifyAll();

@@ -36,7 +36,8 @@ class Notifications;
 struct Prepared {
   QueryPtr query;
   bool from_sql = false;
-  int64_t created = 0;  // a timestamptz
+  std::string_view own_text;  // PREPARE's part of the query's text, if that has several statements
+  int64_t created = 0;        // a timestamptz
   // Of $1.., given or settled by its first plan: values are read as these whatever the catalog says
   // later.
   std::vector<uint32_t> param_types;
@@ -79,6 +80,7 @@ struct Portal {
 };
 
 class CodeSession;
+class PooledSession;
 
 class Session final : public sql::SessionContext,
                       private StatementContext,
@@ -99,6 +101,8 @@ class Session final : public sql::SessionContext,
   void Drain();            // end with 57P01 as soon as no transaction is open
   void Terminate();        // end with 57P01 now
   int32_t secret() const { return secret_; }
+  // Returns null unless the client is connected through a proxy.
+  const PooledSession* pooled() const { return pooled_.get(); }
   bool logged_in() const { return slot_taken_; }
   int32_t pid() const { return pid_; }
   catalog::ActivityRow Activity();
@@ -112,6 +116,8 @@ class Session final : public sql::SessionContext,
   using SqlResult = sql::SqlResult<T>;
 
   friend class CodeSession;
+  friend class PooledSession;
+  friend class SessionState;
   class CommitHooks;  // session.cc
 
   static constexpr size_t kPreparedMax = 10000;
@@ -139,6 +145,7 @@ class Session final : public sql::SessionContext,
   // ---- startup.cc
   SqlStatus EnterDatabase(const catalog::CatalogSnapshot& snapshot,
                           const catalog::RoleDescriptor& role);
+  void ApplyServerSettings();
   SqlStatus ApplyFirstSettings(const catalog::CatalogSnapshot& snapshot,
                                const catalog::RoleDescriptor& role,
                                const pgwire::StartupPacket& packet);
@@ -486,12 +493,14 @@ class Session final : public sql::SessionContext,
   env::WallTime statement_started_;
   env::MonotonicTime statement_began_;
   catalog::SnapshotPtr statement_catalog_;
-  std::unique_ptr<env::Random> seeded_random_;
+  std::unique_ptr<env::SeededRandom> seeded_random_;
 
   bool waiting_ = false;  // for a message of the client
   bool drain_ = false;
   bool terminate_ = false;
   bool closed_ = false;
+
+  std::unique_ptr<PooledSession> pooled_;  // null for a direct client
 };
 
 }  // namespace borealis::session

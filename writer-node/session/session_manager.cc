@@ -146,10 +146,14 @@ void SessionManager::RunSession(std::unique_ptr<env::Stream> stream, bool read_o
   read_only_.erase(pid);
 }
 
-bool SessionManager::TakeSlot(bool superuser) {
+size_t SessionManager::SlotsFor(bool superuser) const {
   const size_t reserved =
       superuser ? 0 : std::min(kReservedForSuperusers, options_.connections_max / 2);
-  if (logged_in_ + reserved >= options_.connections_max) return false;
+  return options_.connections_max - reserved;
+}
+
+bool SessionManager::TakeSlot(bool superuser) {
+  if (logged_in_ >= SlotsFor(superuser)) return false;
   ++logged_in_;
   return true;
 }

@@ -116,6 +116,8 @@ class SessionManager {
   bool Serves(int32_t pid) const;
   // 53300 when there are too many.
   bool TakeSlot(bool superuser);
+  // Returns the number of sessions below which TakeSlot() succeeds.
+  size_t SlotsFor(bool superuser) const;
   void ReturnSlot() { --logged_in_; }
   const Services& services() const { return services_; }
   const SessionOptions& options() const { return options_; }

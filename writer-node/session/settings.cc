@@ -182,6 +182,7 @@ SqlResult<size_t> Settings::IndexToChange(std::string_view name) {
     return SqlStatus("53000", "too many custom configuration parameters in one session");
   }
   custom_[FoldSettingText(name)] = values_.size();
+  ++session_changes_;
   Value& added = values_.emplace_back();
   added.current.is_default = added.session.is_default = added.reset.is_default = true;
   return values_.size() - 1;
@@ -205,6 +206,7 @@ void Settings::Change(size_t index, State state, bool local) {
   Value& value = values_[index];
   undo_.push_back({index, value.current, value.session});
   if (!local) value.session = state;
+  session_changed_ = session_changed_ || !local;
   Store(index, std::move(state));
 }
 
@@ -276,6 +278,7 @@ void Settings::RollbackTo(Mark mark) {
 }
 
 void Settings::EndTransaction(bool committed) {
+  if (std::exchange(session_changed_, false) && committed) ++session_changes_;
   if (!committed) return RollbackTo(0);
   for (const Undo& undo : undo_) Store(undo.index, values_[undo.index].session);
   undo_.clear();

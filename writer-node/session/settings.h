@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/bytes.h"
 #include "common/sql/datetime/settings.h"
 #include "common/sql/error.h"
 #include "common/sql/text/encoding.h"
@@ -67,6 +68,16 @@ class Settings {
   // A commit ends what SET LOCAL set; a rollback takes everything back.
   void EndTransaction(bool committed);
 
+  // ---- for a session that moves to another writer: pooling/settings_transfer.cc
+  // Grows whenever what Export(false) returns may have changed.
+  uint64_t session_changes() const { return session_changes_; }
+  bool has_uncommitted() const { return !undo_.empty(); }
+  // Returns all values that are the session's own, as they will be after its open transaction has
+  // committed (`with_uncommitted`) or rolled back.
+  Bytes Export(bool with_uncommitted) const;
+  // Requires that nothing but the server's values has been set.
+  sql::SqlStatus Import(ByteView exported);
+
   // Returns the reported settings whose value differs from the one last returned here.
   std::vector<std::pair<std::string, std::string>> TakeChanges();
 
@@ -101,6 +112,8 @@ class Settings {
   std::vector<Value> values_;
   std::map<std::string, size_t> custom_;
   std::vector<Undo> undo_;
+  uint64_t session_changes_ = 0;
+  bool session_changed_ = false;                    // by the open transaction
   std::shared_ptr<const ServerDefaults> defaults_;  // shared by all sessions; null: none
   bool may_have_changes_ = true;                    // for TakeChanges
   // Derived from the current values.

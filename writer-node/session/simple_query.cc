@@ -2,6 +2,7 @@
 // otherwise, as in PostgreSQL: the first error ends the string and takes back what it did.
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/long_text.h"
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -9,7 +10,8 @@ namespace borealis::session {
 void Session::FailStatement(const SqlStatus& status) {
   DropUndonePortals();
   // First: the error is sent in the encoding that the statement had.
-  ReportError(status);
+  // In a block that was lost with its writer, portals and savepoints are missing for that reason.
+  ReportError(block_.lost() && cancel_ != CancelReason::kTerminate ? TransactionLost() : status);
   block_.Fail();
 }
 
@@ -82,12 +84,15 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
     portal->run.reset();  // it reads through the transaction, which may end next
     return status;
   };
+  if (pooled_ != nullptr) pooled_->set_more_statements(!last);
   BeginStatement();
   Outcome outcome;
   SqlStatus status = RunInTransaction(work, auto_commit, &outcome);
   // The last statement is answered only once its transaction is decided.
   if (status.ok() && last && block_.state() == TransactionBlock::State::kImplicit) {
     StopRuns();
+    const PooledSession::FinalCommit commit(pooled_.get(), PooledSession::FinalCommit::kComplete,
+                                            outcome.tag);
     status = block_.CommitImplicit(StatementCatalog().get());
   }
   status = Explain(std::move(status));
@@ -100,6 +105,7 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
   CountStatement(*portal, outcome);
   connection_.out().CommandComplete(outcome.tag);
   if (block_.state() == IdleState()) DropTransactionPortals();
+  if (pooled_ != nullptr) pooled_->Report();
   return true;
 }
 

@@ -3,6 +3,7 @@
 
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/cluster_view.h"
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -85,6 +86,7 @@ sql::SqlStatus Session::EnterDatabase(const catalog::CatalogSnapshot& snapshot,
   const auto exceeds = [&](int32_t limit, catalog::Oid catalog::ActivityRow::*field,
                            catalog::Oid oid) {
     if (limit < 0 || role.superuser) return false;
+    if (pooled_ != nullptr && pooled_->open().resume) return false;  // it was counted at its login
     const auto sessions = manager_->cluster().Sessions();
     return !sessions.ok() || std::ranges::count(*sessions, oid, field) > limit;
   };
@@ -113,9 +115,7 @@ sql::SqlStatus Session::EnterDatabase(const catalog::CatalogSnapshot& snapshot,
   return {};
 }
 
-sql::SqlStatus Session::ApplyFirstSettings(const catalog::CatalogSnapshot& snapshot,
-                                           const catalog::RoleDescriptor& role,
-                                           const pgwire::StartupPacket& packet) {
+void Session::ApplyServerSettings() {
   const SessionOptions& options = manager_->options();
   settings_.UseDefaults(manager_->defaults());
   if (manager_->IsReadOnly(pid_)) {
@@ -127,6 +127,12 @@ sql::SqlStatus Session::ApplyFirstSettings(const catalog::CatalogSnapshot& snaps
   settings_.SetInternal(SettingId::kSsl, options.tls != nullptr ? "on" : "off");
   settings_.SetInternal(SettingId::kMaxConnections, std::to_string(options.connections_max));
   settings_.SetInternal(SettingId::kSessionAuthorization, user_, role_oid_);
+}
+
+sql::SqlStatus Session::ApplyFirstSettings(const catalog::CatalogSnapshot& snapshot,
+                                           const catalog::RoleDescriptor& role,
+                                           const pgwire::StartupPacket& packet) {
+  ApplyServerSettings();
   const auto apply = [this](const catalog::NamedValue& setting) {
     if (FoldSettingText(setting.name) != "role")
       return settings_.SetAtStartup(setting.name, setting.value);

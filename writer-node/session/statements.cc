@@ -4,6 +4,7 @@
 #include "writer-node/session/ddl_host.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/history/history_session.h"
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -118,7 +119,12 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
     if (block_.txn() != nullptr) began += block_.txn()->lock_wait();
     StopRuns();
     // The work may have ended the transaction itself, or opened a block.
-    if (status.ok()) status = block_.CommitImplicit(StatementCatalog().get());
+    if (status.ok()) {
+      using Final = PooledSession::FinalCommit;
+      const Final commit(pooled_.get(), outcome->suspended ? Final::kSuspended : Final::kComplete,
+                         outcome->tag);
+      status = block_.CommitImplicit(StatementCatalog().get());
+    }
     if (status.ok()) {
       manager_->metrics().commits.Add();
       return status;

@@ -34,7 +34,8 @@ TransactionBlock::TransactionBlock(txn::TxnManager* txns, Settings* settings, Ad
     : txns_(txns), settings_(settings), locks_(locks), clock_(clock), warn_(std::move(warn)) {}
 
 pgwire::TransactionStatus TransactionBlock::status() const {
-  if (state_ == State::kBlock) return pgwire::TransactionStatus::kInBlock;
+  if (state_ == State::kBlock || loss_ == Loss::kUnreported)
+    return pgwire::TransactionStatus::kInBlock;
   if (state_ == State::kFailed) return pgwire::TransactionStatus::kFailed;
   return pgwire::TransactionStatus::kIdle;
 }
@@ -64,6 +65,7 @@ SqlStatus TransactionBlock::Start(State state) {
   options.session = locks_->session();
   options.waits = settings_->Text(SettingId::kLocks) == "wait";
   options.min_version = last_commit_;
+  options.gate = gate_;
   txn_ = txns_->Begin(options);
   started_ = clock_->Wall();
   has_ddl_ = has_queried_ = false;
@@ -95,6 +97,7 @@ void TransactionBlock::End(bool committed) {
   points_.clear();
   as_of_.clear();
   has_ddl_ = false;
+  loss_ = Loss::kNone;
   state_ = State::kIdle;
   settings_->EndTransaction(committed);
   for (auto& [type, hooks] : hooks_) hooks->AfterTransaction(committed);
@@ -107,6 +110,7 @@ void TransactionBlock::End(bool committed) {
 void TransactionBlock::Fail() {
   if (state_ == State::kImplicit || state_ == State::kIdle) return End(false);
   state_ = State::kFailed;
+  if (lost()) loss_ = Loss::kReported;
   if (points_.empty() && txn_ != nullptr) {
     txn_->Rollback();
     txn_.reset();
@@ -139,6 +143,28 @@ parser::TransactionModes TransactionBlock::Modes() const {
       modes.isolation = isolation;
   }
   return modes;
+}
+
+// Bit 0 is always set; then come read-only, deferrable, and two bits of isolation.
+uint8_t TransactionBlock::PackModes() const {
+  if (state_ != State::kBlock && state_ != State::kFailed) return 0;
+  const parser::TransactionModes modes = Modes();
+  return static_cast<uint8_t>(1 | (*modes.read_only ? 2 : 0) | (*modes.deferrable ? 4 : 0) |
+                              static_cast<int>(*modes.isolation) << 3);
+}
+
+// The modes matter to ROLLBACK AND CHAIN.
+SqlStatus TransactionBlock::BeginLost(uint8_t modes, bool reported) {
+  SQL_RETURN_IF_ERROR(
+      Begin({static_cast<parser::Isolation>(modes >> 3 & 3), (modes & 2) != 0, (modes & 4) != 0}));
+  Fail();
+  loss_ = reported ? Loss::kReported : Loss::kUnreported;
+  return {};
+}
+
+SqlStatus TransactionLost() {
+  return SqlStatus("40001", "the transaction was rolled back because its writer is gone")
+      .WithHint("The connection has moved to another writer. Run the transaction again.");
 }
 
 void TransactionBlock::SetReadOnly(bool read_only) {
@@ -212,6 +238,10 @@ SqlStatus TransactionBlock::Commit(bool chain, const catalog::CatalogSnapshot* n
   *tag = "COMMIT";
   if (chain && state_ != State::kBlock && state_ != State::kFailed) {
     return {"25P01", "COMMIT AND CHAIN can only be used in transaction blocks"};
+  }
+  if (loss_ == Loss::kUnreported) {
+    End(false);
+    return TransactionLost();
   }
   const parser::TransactionModes modes = Modes();
   switch (state_) {

@@ -11,6 +11,7 @@
 // Used by its session's fiber.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <list>
 #include <memory>
@@ -114,6 +115,18 @@ class TransactionBlock {
   // The session ends.
   void Abandon();
 
+  // ---- for a session that may move to another writer
+  // All later transactions pass the gate, which is borrowed.
+  void set_commit_gate(txn::CommitGate* gate) { gate_ = gate; }
+  // No later transaction reads below that version.
+  void ReadAtLeast(Version version) { last_commit_ = std::max(last_commit_, version); }
+  // Returns 0 outside a block, else its modes.
+  uint8_t PackModes() const;
+  // Opens a failed block, in place of one with those modes that was lost with its writer. Unless
+  // the client knows that it has failed (`reported`), COMMIT fails with TransactionLost().
+  sql::SqlStatus BeginLost(uint8_t modes, bool reported);
+  bool lost() const { return loss_ != Loss::kNone; }
+
   // ---- hooks, called in the order in which they were added
   // Returns null when none of that type was added.
   TransactionHooks* FindHooks(std::type_index type) const;
@@ -123,6 +136,7 @@ class TransactionBlock {
   void EndSession();
 
  private:
+  enum class Loss : uint8_t { kNone, kUnreported, kReported };
   struct Point {
     std::string name;
     txn::Savepoint savepoint = 0;
@@ -152,6 +166,8 @@ class TransactionBlock {
   std::string as_of_;
   bool has_ddl_ = false;
   bool has_queried_ = false;
+  Loss loss_ = Loss::kNone;
+  txn::CommitGate* gate_ = nullptr;
   // The session sees its own writes, also with borealis.read_consistency = local.
   Version last_commit_;
   env::WallTime started_;
@@ -159,6 +175,9 @@ class TransactionBlock {
   // A list, because a hook may add others while they are being called.
   std::list<std::pair<std::type_index, std::unique_ptr<TransactionHooks>>> hooks_;
 };
+
+// Returns the 40001 of a block that was lost with its writer.
+sql::SqlStatus TransactionLost();
 
 // "repeatable read" and its like.
 sql::SqlResult<txn::Isolation> IsolationFromText(const std::string& text);

@@ -5,6 +5,7 @@
 #include "writer-node/executor/deferred_triggers.h"
 #include "writer-node/session/access/statements.h"
 #include "writer-node/session/code/code_session.h"
+#include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 #include "writer-node/session/table_commands.h"
 
@@ -166,6 +167,8 @@ sql::SqlStatus Session::RunTransactionStmt(const parser::TransactionStmt& stmt, 
     case TransactionKind::kCommit: {
       catalog::SnapshotPtr names = statement_catalog_ ? statement_catalog_ : LatestCatalog();
       StopRuns();
+      const PooledSession::FinalCommit commit(pooled_.get(), PooledSession::FinalCommit::kComplete,
+                                              "COMMIT", stmt.chain);
       SqlStatus status = block_.Commit(stmt.chain, names.get(), &outcome->tag);
       if (status.ok() && outcome->tag == "COMMIT") manager_->metrics().commits.Add();
       if (status.ok() && stmt.chain) DropTransactionPortals(portal);

@@ -145,9 +145,11 @@ Result<CommitResult> Txn::Commit() {
     Rollback();
     return CommitResult{};
   }
-  if (const Status locked = CheckLocksAtCommit(); !locked.ok()) {
+  Status allowed = options_.gate != nullptr ? options_.gate->BeforeCommit(id()) : Status::Ok();
+  if (allowed.ok()) allowed = CheckLocksAtCommit();
+  if (!allowed.ok()) {
     Rollback();
-    return locked;
+    return allowed;
   }
   ForgetUndo();
   buffer_->ResolvePending(manager_->storage_->local_version());
@@ -159,6 +161,7 @@ Result<CommitResult> Txn::Commit() {
   }
   const Result<CommitResult> result =
       buffer_->bytes() > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
+  if (options_.gate != nullptr) options_.gate->AfterCommit(result.status());
   if (result.ok()) {
     CountWrites();
     manager_->local_tables().Apply(*buffer_, workspace());

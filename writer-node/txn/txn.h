@@ -67,6 +67,16 @@ enum class Isolation { kReadCommitted, kRepeatableRead, kSerializable };
 enum class ReadRecord { kFetched, kByCaller };
 enum class ReadConsistency { kStrong, kLocal };
 
+// Is asked before a transaction's commit request leaves the writer.
+class CommitGate {
+ public:
+  virtual ~CommitGate() = default;
+  // May block the fiber. An error rolls the transaction back, with nothing sent.
+  virtual Status BeforeCommit(const TxnId& txn) = 0;
+  // Follows unless the transaction fails before its request is sent.
+  virtual void AfterCommit(const Status& outcome) = 0;
+};
+
 struct TxnOptions {
   Isolation isolation = Isolation::kRepeatableRead;
   ReadConsistency consistency = ReadConsistency::kStrong;
@@ -95,6 +105,7 @@ struct TxnOptions {
   // Local consistency never reads below it: the session's last commit, so that it sees its own
   // writes.
   Version min_version;
+  CommitGate* gate = nullptr;  // borrowed
 };
 
 struct StatementOptions {

@@ -82,7 +82,8 @@ pooling::Progress PooledSession::CurrentProgress(bool committing) {
 void PooledSession::Report() {
   state_.AppendChanges(&notes_);
   const pooling::Progress now = CurrentProgress(/*committing=*/false);
-  if (now.intents != reported_.intents || now.block != reported_.block || now.pin != reported_.pin) {
+  if (now.intents != reported_.intents || now.block != reported_.block ||
+      now.pin != reported_.pin) {
     pooling::AppendNote(&notes_, now);
     reported_ = now;
   }

@@ -50,7 +50,8 @@ std::vector<uint32_t> UnpackOids(ByteView packed) {
 
 Bytes PackStatement(const Prepared& prepared) {
   MovedStatement moved;
-  moved.text = prepared.own_text.empty() ? prepared.query->text : prepared.own_text;
+  moved.text =
+      prepared.own_text.empty() ? std::string_view(prepared.query->text) : prepared.own_text;
   moved.from_sql = prepared.from_sql;
   moved.given_types = PackOids(prepared.query->given_types);
   moved.param_types = PackOids(prepared.param_types);

@@ -1,0 +1,39 @@
+// The frames and notes that a proxy and a writer exchange.
+#include "common/base/check.h"
+#include "common/pooling/link.h"
+#include "common/pooling/notes.h"
+#include "common/testing/fuzz/fuzz.h"
+
+namespace borealis::testing {
+
+void FuzzOne(ByteView input) {
+  if (const auto open = pooling::DecodeOpen(input); open.ok()) {
+    const Bytes again = pooling::EncodeOpen(*open);
+    BOREALIS_CHECK(pooling::EncodeOpen(*pooling::DecodeOpen(again)) == again);
+  }
+  if (const auto load = pooling::DecodeWriterLoad(input); load.ok()) {
+    const Bytes again = pooling::EncodeWriterLoad(*load);
+    BOREALIS_CHECK(pooling::EncodeWriterLoad(*pooling::DecodeWriterLoad(again)) == again);
+  }
+  (void)pooling::DecodeNote(input).ok();
+}
+
+std::vector<Bytes> FuzzSeeds() {
+  pooling::Open open;
+  open.user = "app";
+  open.state = {{"t", "token"}, {"pS_1", "statement"}};
+  pooling::WriterLoad load;
+  load.zone = "a";
+  std::vector<Bytes> seeds = {pooling::EncodeOpen(open), pooling::EncodeWriterLoad(load)};
+  const auto add = [&seeds](const auto& note) {
+    Bytes message;
+    pooling::AppendNote(&message, note);
+    seeds.push_back(message.substr(5));
+  };
+  add(pooling::StateItem{"t", "token"});
+  add(pooling::Progress{.messages_read = 3, .block = 1, .pin = "advisory locks"});
+  add(pooling::Intent{{Incarnation(2), 7}, false, "answer"});
+  return seeds;
+}
+
+}  // namespace borealis::testing
