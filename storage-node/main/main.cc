@@ -10,6 +10,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "common/base/version.h"
 #include "common/env/direct_file.h"
 #include "common/env/memory.h"
 #include "common/env/process.h"
@@ -32,7 +33,6 @@
 namespace borealis::storage_main {
 namespace {
 
-constexpr char kSoftwareVersion[] = "0.1.0";
 constexpr env::Duration kTransferWait = std::chrono::seconds(2);
 constexpr env::Duration kTransferPoll = std::chrono::milliseconds(10);
 

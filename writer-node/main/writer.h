@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "common/base/version.h"
 #include "common/env/fiber.h"
 #include "common/env/net.h"
 #include "common/obs/log.h"
@@ -26,7 +27,6 @@
 
 namespace borealis::writer_main {
 
-inline constexpr char kSoftwareVersion[] = "0.1.0";
 
 // Loop thread only, except construction and destruction, for which the loop stands still.
 class Writer {

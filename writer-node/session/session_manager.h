@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/version.h"
 #include "common/env/fiber.h"
 #include "common/env/net.h"
 #include "common/env/random.h"
@@ -36,7 +37,7 @@ class Session;
 
 struct SessionOptions {
   std::string writer_name;
-  std::string software_version = "0.1.0";
+  std::string software_version = kSoftwareVersion;
   size_t connections_max = 1000;
   env::Duration authentication_timeout = std::chrono::seconds(60);
   size_t plans_max = 2000;
