@@ -109,6 +109,10 @@ Status Ddl::MoveNames(const std::vector<NameEntry>& old, const std::vector<NameE
     if (&*find(now, entry.key) != &entry) return AlreadyExists(entry.what + " already exists");
     const auto before = find(old, entry.key);
     if (before != old.end() && before->value == entry.value) continue;
+    if (before == old.end()) {
+      ASSIGN_OR_RETURN(const bool free, txn_->LockName(entry.key));
+      if (!free) return AlreadyExists(entry.what + " already exists");
+    }
     RETURN_IF_ERROR(txn_->Lock(entry.key, AccessKind::kUpdate).status());
     if (before == old.end()) {
       ASSIGN_OR_RETURN(const auto taken, txn_->Get(entry.key));

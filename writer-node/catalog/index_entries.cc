@@ -134,6 +134,10 @@ sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const Ind
   SQL_RETURN_IF_BASE_ERROR(txn->AddReadRange(spec.start, spec.end));
   constexpr size_t kSeenBytes = 4u << 20;
   spill::SpillMap seen({txn->workspace()}, kSeenBytes);
+  // Each row has one entry with a key of its own, so in an empty index every key is new.
+  bool fresh = HasEntries(index);
+  txn->VisitWrites(index_codec.prefix(), wire::PrefixEnd(index_codec.prefix()),
+                   [&fresh](ByteView, std::optional<ByteView>) { fresh = false; });
   sql::Row row(table.columns.size());
   for (bool more = true; more;) {
     SQL_ASSIGN_OR_RETURN_BASE(const txn::ScanPage page, txn->Scan(spec));
@@ -154,7 +158,8 @@ sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const Ind
       SQL_ASSIGN_OR_RETURN(const auto entries, EntriesOfValues(codec, index, *values, row.data()));
       for (const IndexEntry& entry : entries) {
         SQL_RETURN_IF_BASE_ERROR(
-            txn->Put(entry.key, entry.value, wire::AccessKind::kWriteUnchecked));
+            fresh ? txn->PutUntouched(entry.key, entry.value)
+                  : txn->Put(entry.key, entry.value, wire::AccessKind::kWriteUnchecked));
       }
     }
     more = page.more;

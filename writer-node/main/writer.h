@@ -27,7 +27,6 @@
 
 namespace borealis::writer_main {
 
-
 // Loop thread only, except construction and destruction, for which the loop stands still.
 class Writer {
  public:

@@ -119,6 +119,20 @@ Status Txn::LockTable(TableId table, LockKind mode, WaitPolicy policy, IndexId r
   return Status::Ok();
 }
 
+// Only a change of this one name makes the statement run again, not any change of the catalog.
+Result<bool> Txn::LockName(ByteView key) {
+  if (!waits()) return true;
+  RETURN_IF_ERROR(EnsureSnapshot().status());
+  RETURN_IF_ERROR(LockTable(NameLockId(key), LockKind::kShareUpdateExclusive));
+  if (LockVersion() <= snapshot_) return true;
+  ASSIGN_OR_RETURN(const auto now, manager_->reader_->Get(LockVersion(), key));
+  if (!now) return true;
+  ASSIGN_OR_RETURN(const auto before, manager_->reader_->Get(snapshot_, key));
+  if (before == now) return true;
+  if (AdvanceSnapshot()) return StaleStatement();
+  return false;
+}
+
 Status Txn::WaitForLockers(TableId table, LockKind mode) {
   if (locker() == nullptr) return Status::Ok();
   return Ask({{wire::TableLockKey(table), mode}}, LockPolicy::kAwaitOwners, Version()).status();

@@ -476,6 +476,19 @@ Status Txn::Put(ByteView key, ByteView value, AccessKind kind) {
   return Write(key, wire::Op::kPut, value, kind);
 }
 
+Status Txn::PutUntouched(ByteView key, ByteView value) {
+  // Put() refuses these.
+  if (IsNoKey(key) || value.size() > kRowBytesMax) {
+    return Put(key, value, AccessKind::kWriteUnchecked);
+  }
+  RETURN_IF_ERROR(CheckWritable());
+  RETURN_IF_ERROR(LockTableOf(key, wire::LockKind::kRowExclusive));
+  KeyAccess access{.op = wire::Op::kPut, .write_kind = AccessKind::kWriteUnchecked, .value = value};
+  access.base_of(access.write_kind) = BaseNow();
+  buffer_->ChangeUntouched(key, access);
+  return CheckSize();
+}
+
 Status Txn::Delete(ByteView key, AccessKind kind) {
   return Write(key, wire::Op::kDelete, {}, kind);
 }

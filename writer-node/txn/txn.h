@@ -286,6 +286,10 @@ class Txn {
                    IndexId rows = IndexId());
   // Does the same for a table that a running statement reaches, which runs again after a wait.
   Status LockReachedTable(TableId table, wire::LockKind mode);
+  // Waits for other transactions that take the name with this catalog key, if it waits for locks.
+  // If one has taken it since the snapshot, fails with kStaleStatement or, where the statement
+  // cannot run again, returns false.
+  Result<bool> LockName(ByteView key);
   // Waits until the transactions that now hold a conflicting lock have ended. Blocks nobody.
   Status WaitForLockers(TableId table, wire::LockKind mode);
   // Makes the commit fail if the table's definition changes after the statement's snapshot, in a
@@ -301,6 +305,9 @@ class Txn {
   // Buffers a write. With kNoKeyUpdate or kUpdate the row lock is taken as by Lock; kWriteUnchecked
   // (entries of non-unique indexes) takes none and is not checked.
   Status Put(ByteView key, ByteView value, AccessKind kind);
+  // Does the same as kWriteUnchecked, for a key of a table's index that this transaction has not
+  // written. Its cost does not grow with the transaction's size.
+  Status PutUntouched(ByteView key, ByteView value);
   Status Delete(ByteView key, AccessKind kind);
   // READ accesses: the commit fails if anything there was modified since this statement's snapshot.
   Status AddRead(ByteView key);
