@@ -138,6 +138,24 @@ TEST_F(InformerTest, EventsChangeTheCache) {
   EXPECT_TRUE(kube::At(informer_.Get("ns", "c"), {"metadata", "managedFields"}).is_null());
 }
 
+TEST_F(InformerTest, AMissingOptionalKindIsListedAgainOnlyWhenWanted) {
+  const kube::Resource kind{.group = "example.com",
+                            .version = "v1",
+                            .plural = "things",
+                            .kind = "Thing",
+                            .optional = true};
+  api_.lists.emplace_back(NotFound("no such kind"));
+  api_.lists.emplace_back(kube::ListResult{{}, "5"});
+  Informer informer(
+      api_, kind, "", "", [](const kube::Resource&, const Json&) {}, {}, metrics_);
+  informer.Start();
+  kube::Stopper().WaitFor(std::chrono::milliseconds(600));  // three times the first back-off
+  EXPECT_LE(api_.listed(), 1);
+  informer.Want();
+  ASSERT_TRUE(api_.Played());
+  EXPECT_TRUE(informer.served());
+}
+
 TEST_F(InformerTest, AWatchGoesOnWhereItEndedAndBookmarksCount) {
   const Json bookmark = {{"metadata", {{"resourceVersion", "40"}}}};
   api_.lists.push_back(kube::ListResult{{Pod("a", 1)}, "5"});
