@@ -114,7 +114,7 @@ spec:
                   writers: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As in a MultiMasterCluster.}
                   storage: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As in a MultiMasterCluster.}
                   inheritedMetadata: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As in a MultiMasterCluster.}
-              keepClone: {type: boolean, default: false, description: Keeps the clone until the ParameterTest is deleted.}
+              keepClone: {type: boolean, default: false, description: 'Keeps the clone running after the test, instead of hibernating it. It is deleted with the ParameterTest.'}
               timeoutSeconds: {type: integer, default: 3600, minimum: 10, maximum: 604800, description: 'How long the cloning may take, and how long the change of parameters.'}
           status:
             type: object

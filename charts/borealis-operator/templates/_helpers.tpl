@@ -89,7 +89,7 @@ subjects:
 {{- /* The clone of a ParameterTest. */}}
 - apiGroups: [borealisdb.io]
   resources: [multimasterclusters]
-  verbs: [create, delete]
+  verbs: [create]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, list, watch, create, update, patch, delete]

@@ -37,7 +37,7 @@ class ParameterTestRun {
       if (HasEnded(object_)) return {};
       return Enter("Error", "the cluster " + kube::Name(clone_) + " is not this test's");
     }
-    if (HasEnded(object_)) return {RemoveClone()};
+    if (HasEnded(object_)) return {StopClone()};
     if (phase_.empty() || phase_ == "Pending") return Plan();
     if (phase_ == "Cloning") return Clone();
     if (clone_.is_null()) return Enter("Error", "the clone was deleted");
@@ -157,10 +157,7 @@ class ParameterTestRun {
       if (change.contains("after")) values[name] = kube::TextAt(change, {"after"});
     }
     if (kube::At(clone_, {"spec", "options"}) != Json(values)) {
-      const Json patch = {{"spec", {{"options", options}}}};
-      return {
-          context_.api.Patch(kube::MultiMasterClusters(), test_.ns, kube::Name(clone_), patch, {})
-              .status()};
+      return {PatchClone({{"options", options}})};
     }
     const Json& applied = ConditionOf(clone_, "ParametersApplied");
     if (kube::TextAt(applied, {"reason"}) == "ParametersRefused") {
@@ -225,13 +222,19 @@ class ParameterTestRun {
                  {{"after", figures}, {"change", result.change}});
   }
 
-  Status RemoveClone() const {
-    if (clone_.is_null() || kube::BeingDeleted(clone_) || kube::BoolAt(test_.spec, {"keepClone"})) {
+  // The operator has no right to delete a cluster. The clone goes with the test, which owns it.
+  Status StopClone() const {
+    if (clone_.is_null() || kube::BoolAt(clone_, {"spec", "hibernate"}) ||
+        kube::BoolAt(test_.spec, {"keepClone"})) {
       return Status::Ok();
     }
-    const Status removed = context_.api.Delete(kube::MultiMasterClusters(), test_.ns,
-                                               kube::Name(clone_), {.uid = kube::Uid(clone_)});
-    return removed.code() == Code::kNotFound ? Status::Ok() : removed;
+    return PatchClone({{"hibernate", true}});
+  }
+
+  Status PatchClone(const Json& spec) const {
+    return context_.api
+        .Patch(kube::MultiMasterClusters(), test_.ns, kube::Name(clone_), {{"spec", spec}}, {})
+        .status();
   }
 
   const Context& context_;
