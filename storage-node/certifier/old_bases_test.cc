@@ -1,10 +1,13 @@
 // The rules of level 2 that keep unrelated keys from failing old and large transactions.
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <map>
 #include <random>
 #include <vector>
 
+#include "common/base/checksum.h"
+#include "storage-node/certifier/key_blocks.h"
 #include "storage-node/certifier/large_txns.h"
 #include "storage-node/certifier/modes.h"
 #include "storage-node/certifier/retained_records.h"
@@ -54,8 +57,27 @@ TEST(RetainedRecordsTest, OtherKeysDoNotCountAboveTheHorizon) {
   EXPECT_FALSE(r.Passes(KeyIn('a', 10), 0)) << "nothing is retained for a base below the horizon";
 }
 
-TEST(RetainedRecordsTest, NeverMissesAConflictAndSurvivesSaving) {
-  int spared = 0;
+// A bug is planted by changing a saved state into the one that the bug would have left.
+using PlantedBug = std::function<void(Bytes* saved)>;
+
+struct Findings {
+  int missed = 0;  // conflicts that passed
+  int spared = 0;  // accesses far below the floor that rightly passed
+};
+
+void Reload(RetainedRecords* records, const PlantedBug& bug) {
+  Bytes saved, again;
+  records->Save(&saved);
+  if (bug) bug(&saved);
+  ByteReader in(saved);
+  ASSERT_TRUE(records->Load(&in).ok());
+  records->Save(&again);
+  ASSERT_EQ(saved, again);
+}
+
+// Compares random histories with a model that remembers everything.
+Findings CheckRetained(const PlantedBug& bug = {}) {
+  Findings findings;
   for (uint32_t seed = 1; seed <= 20; ++seed) {
     std::mt19937_64 random(seed);
     Retaining r(1 + seed);
@@ -72,14 +94,7 @@ TEST(RetainedRecordsTest, NeverMissesAConflictAndSurvivesSaving) {
         if ((RecordedModes(PointOn(key, 0, kind)) >> slot & 1) != 0) model[key][slot] = version;
       }
       if (version % 50 == 0) r.certifier.retained()->SetHorizon(Version(version - 30));
-      if (version % 70 == 0) {
-        Bytes saved, again;
-        r.certifier.retained()->Save(&saved);
-        ByteReader in(saved);
-        ASSERT_TRUE(r.certifier.retained()->Load(&in).ok());
-        r.certifier.retained()->Save(&again);
-        ASSERT_EQ(saved, again);
-      }
+      if (version % 70 == 0) Reload(r.certifier.retained(), bug);
       const Bytes probe = any_key();
       const auto mine = static_cast<Kind>(1 + random() % 5);
       const uint64_t base = version - std::min(version, random() % 60);
@@ -88,11 +103,108 @@ TEST(RetainedRecordsTest, NeverMissesAConflictAndSurvivesSaving) {
         conflict |= (ConflictMask(mine) >> slot & 1) != 0 && model[probe][slot] > base;
       }
       const bool passes = r.Passes(probe, base, mine);
-      ASSERT_FALSE(conflict && passes) << "seed " << seed << ", version " << version;
-      spared += passes && base + 10 < version ? 1 : 0;
+      findings.missed += conflict && passes ? 1 : 0;
+      findings.spared += passes && base + 10 < version ? 1 : 0;
     }
   }
-  EXPECT_GT(spared, 1000);
+  return findings;
+}
+
+TEST(RetainedRecordsTest, NeverMissesAConflictAndSurvivesSaving) {
+  const Findings findings = CheckRetained();
+  EXPECT_EQ(findings.missed, 0);
+  EXPECT_GT(findings.spared, 1000);
+}
+
+// Offsets in the saved state: docs/formats/state.md, "Retained records".
+constexpr size_t kKeysFromAt = 16, kIndexCountAt = 24;
+
+size_t GenerationsAt(ByteView saved) {
+  ByteReader in(saved.substr(kIndexCountAt));
+  for (uint32_t n = in.U32(); n > 0; --n) {
+    in.U32();
+    for (uint8_t modes = in.U8(); modes != 0; modes >>= 1) {
+      if ((modes & 1) != 0) in.Varint();
+    }
+  }
+  return saved.size() - in.left();
+}
+
+TEST(RetainedRecordsTest, PlantedBugsAreFound) {
+  const std::map<std::string, PlantedBug> bugs = {
+      {"the rule by key goes on after a table was dropped",
+       [](Bytes* saved) { saved->replace(kKeysFromAt, 8, 8, '\0'); }},
+      {"the rule by index has missed records",
+       [](Bytes* saved) {
+         saved->replace(kIndexCountAt, GenerationsAt(*saved) - kIndexCountAt, 4, '\0');
+       }},
+      {"records leave the window without being retained",
+       [](Bytes* saved) { saved->replace(GenerationsAt(*saved), Bytes::npos, 32, '\0'); }}};
+  for (const auto& [name, bug] : bugs) EXPECT_GT(CheckRetained(bug).missed, 0) << name;
+}
+
+struct SavedBlock {
+  Bytes first, last;
+  uint32_t access_index = 0;
+  uint8_t modes = 0;
+  Bytes entries;
+};
+using BlockBug = std::function<void(SavedBlock*)>;
+
+KeyBlocks Reloaded(const KeyBlocks& blocks, const BlockBug& bug) {
+  Bytes saved;
+  blocks.Save(&saved);
+  ByteReader in(saved);
+  Bytes changed(in.Take(5));  // whether they are coarse, and their number
+  while (in.left() > 0) {
+    SavedBlock block{Bytes(in.String()), Bytes(in.String()), in.U32(), in.U8(), Bytes(in.String())};
+    if (bug) bug(&block);
+    PutString(&changed, block.first);
+    PutString(&changed, block.last);
+    PutU32(&changed, block.access_index);
+    PutU8(&changed, block.modes);
+    PutString(&changed, block.entries);
+  }
+  KeyBlocks loaded;
+  ByteReader again(changed);
+  EXPECT_TRUE(loaded.Load(&again).ok());
+  return loaded;
+}
+
+// Returns how often blocks deny a mode that was added for a key, before and after they coarsen.
+int MissedInBlocks(const BlockBug& bug = {}) {
+  std::mt19937_64 random(1);
+  std::map<Bytes, uint8_t> model;
+  for (int i = 0; i < 3000; ++i) {
+    const auto index = static_cast<char>('a' + random() % 3);
+    const Bytes key = KeyIn(index, static_cast<uint32_t>(random() % 5000));
+    model[key] = static_cast<uint8_t>(1u << random() % kModes);
+  }
+  KeyBlocks blocks;
+  uint32_t access = 0;
+  for (const auto& [key, modes] : model) {
+    EXPECT_TRUE(blocks.Add(key, {Hash64(key), access++, modes}));
+  }
+  int missed = 0;
+  for (const bool coarse : {false, true}) {
+    if (coarse) blocks.Coarsen();
+    const KeyBlocks loaded = Reloaded(blocks, bug);
+    for (const auto& [key, modes] : model) {
+      missed += (loaded.Find(key, Hash64(key)).modes & modes) == 0 ? 1 : 0;
+    }
+  }
+  return missed;
+}
+
+TEST(KeyBlocksTest, NeverMissAKeyAndPlantedBugsAreFound) {
+  EXPECT_EQ(MissedInBlocks(), 0);
+  const std::map<std::string, BlockBug> bugs = {
+      {"a coarse range ends too early",
+       [](SavedBlock* b) { b->last = b->entries.empty() ? b->first : b->last; }},
+      {"a coarse range forgets a mode", [](SavedBlock* b) { b->modes &= 0xfe; }},
+      {"a full block loses its last entry",
+       [](SavedBlock* b) { b->entries.resize(std::min<size_t>(b->entries.size(), 255 * 6)); }}};
+  for (const auto& [name, bug] : bugs) EXPECT_GT(MissedInBlocks(bug), 0) << name;
 }
 
 // Has staged the even keys below 2,000, most of them in blocks.
