@@ -178,6 +178,17 @@ TEST_F(InformerTest, AfterSilenceItListsAgain) {
   EXPECT_EQ(Names(), "a ");
 }
 
+TEST_F(InformerTest, AQuietKindIsListedAgainOnlyAfterAnInterruption) {
+  api_.lists.push_back(kube::ListResult{{Pod("a", 1)}, "40"});
+  api_.lists.push_back(kube::ListResult{{Pod("a", 1)}, "7"});
+  for (const Status& end : {Status(), Unavailable("refused"), Status(), Status()}) {
+    api_.watches.push_back({{}, end});
+  }
+  Play();
+  EXPECT_EQ(api_.watched_from(), (std::vector<std::string>{"40", "40", "40", "7", "7"}));
+  EXPECT_EQ(api_.listed(), 2);
+}
+
 TEST_F(InformerTest, AfterGoneItListsAgainAndTellsWhatWasMissed) {
   api_.lists.push_back(kube::ListResult{{Pod("gone", 1), Pod("same", 2), Pod("new", 3)}, "5"});
   api_.watches.push_back({{}, Status(Code::kBelowHorizon, "HTTP 410 Expired")});

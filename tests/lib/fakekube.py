@@ -123,17 +123,21 @@ class FakeKube:
         return 200, old if method == "GET" else self.store(plural, merged(base, body))
 
     async def watch(self, plural: str, query: dict[str, str], writer: asyncio.StreamWriter) -> None:
+        """Sends no bookmarks, like a real server for a kind in which nothing changes."""
         writer.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
-        seen = 0
-        while not writer.is_closing():
+        seen, loop = 0, asyncio.get_running_loop()
+        end = loop.time() + int(query["timeoutSeconds"])
+        while not writer.is_closing() and loop.time() < end:
             events = [{"type": event, "object": thing} for version, event, thing in self.history[plural][seen:]
                       if version > int(query["resourceVersion"]) and selected(thing, query.get("labelSelector", ""))]
             seen = len(self.history[plural])
-            for event in events or [{"type": "BOOKMARK", "object": {"metadata": {"resourceVersion": str(self.version)}}}]:
+            for event in events:
                 line = json.dumps(event).encode() + b"\n"
                 writer.write(b"%x\r\n%s\r\n" % (len(line), line))
             with contextlib.suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(self.changed[plural].wait(), 60)
+                await asyncio.wait_for(self.changed[plural].wait(), end - loop.time())
+        writer.write(b"0\r\n\r\n")
+        writer.close()
 
     async def serve_api(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(asyncio.IncompleteReadError, OSError, asyncio.CancelledError):

@@ -56,6 +56,21 @@ TEST(SpillMapTest, AgreesWithAMapInMemory) {
   EXPECT_EQ(workspace.file_bytes(), 0u);
 }
 
+TEST(SpillMapTest, MergesRunsOnlyForSearches) {
+  Workspace workspace({.directory = ::testing::TempDir()});
+  SpillMap map({&workspace}, 1);
+  const auto add = [&map](int n) {
+    map.Put(std::to_string(n * 7919 % 1000), std::to_string(n));
+    ASSERT_TRUE(map.Spill().ok());
+  };
+  for (int n = 0; n < 300; ++n) add(n);
+  EXPECT_EQ(map.runs(), 1u + 300 - 256);
+  EXPECT_EQ(*map.Find("919"), "1");
+  add(300);
+  EXPECT_EQ(map.runs(), 2u);
+  EXPECT_EQ(Walk(map, {}, {}, false).size(), 301u);
+}
+
 TEST(SpillMapTest, KeepsItsContentWhenTheQuotaIsExceeded) {
   Workspace workspace({.directory = ::testing::TempDir()});
   const auto quota = std::make_shared<DiskQuota>(DiskQuota{.limit = 1024});

@@ -21,15 +21,18 @@ class ParameterTestTest : public ChaosTestTest {
     ParameterRecord record;
     record.accepted = MakeParameterSet({{"work_mem", "8MB"}, {"lock_timeout", "1s"}});
     ASSERT_TRUE(
-        api_.Create(kube::ConfigMaps(), ParameterConfigMap(*api::ParseCluster(source), record)).ok());
+        api_.Create(kube::ConfigMaps(), ParameterConfigMap(*api::ParseCluster(source), record))
+            .ok());
     Json test = {{"metadata", {{"name", "t"}, {"namespace", "ns"}}}, {"spec", Json::parse(spec)}};
     test["spec"]["clusterRef"]["name"] = "shop";
     ASSERT_TRUE(api_.Create(ParameterTests(), test).ok());
   }
 
-  // Reconciles often enough to reach a wait, each time with a new controller, and returns the phase.
+  // Reconciles often enough to reach a wait, each time with a new controller, and returns the
+  // phase.
   std::string Settle() {
-    const Context context{api_, reader_, nodes_, events_, world_.clock(), random_, {"s", "w", "c"}, {}};
+    const Context context{api_,           reader_, nodes_,          events_,
+                          world_.clock(), random_, {"s", "w", "c"}, {}};
     for (int i = 0; i < 3; ++i) {
       EXPECT_TRUE(ParameterTestController(context).reconcile("ns", "t").status.ok());
     }
@@ -42,12 +45,13 @@ class ParameterTestTest : public ChaosTestTest {
     Json clone = Clone();
     const bool applied = reason == std::string("Applied");
     const auto options = clone["spec"]["options"].get<specs::ParameterValues>();
-    const Json status = {
-        {"observedGeneration", clone["metadata"]["generation"]},
-        {"parameters", {{"revision", MakeParameterSet(options).revision}}},
-        {"conditions",
-         {{{"type", "Ready"}, {"status", "True"}},
-          {{"type", "ParametersApplied"}, {"status", applied ? "True" : "False"}, {"reason", reason}}}}};
+    const Json status = {{"observedGeneration", clone["metadata"]["generation"]},
+                         {"parameters", {{"revision", MakeParameterSet(options).revision}}},
+                         {"conditions",
+                          {{{"type", "Ready"}, {"status", "True"}},
+                           {{"type", "ParametersApplied"},
+                            {"status", applied ? "True" : "False"},
+                            {"reason", reason}}}}};
     ASSERT_TRUE(api_.Patch(kube::MultiMasterClusters(), "ns", kube::Name(clone),
                            {{"status", status}}, {.subresource = "status"})
                     .ok());
@@ -88,7 +92,8 @@ TEST_F(ParameterTestTest, MeasuresBeforeAndAfterTheChange) {
   ASSERT_EQ(Settle(), "MeasuringAfter");
   EndLoad("after", 900, 2500);
   EXPECT_EQ(Settle(), "Passed");
-  EXPECT_EQ(Report()["message"], "throughput 1000 to 900 a second, p95 2 to 2.5 ms, errors 0 to 0%");
+  EXPECT_EQ(Report()["message"],
+            "throughput 1000 to 900 a second, p95 2 to 2.5 ms, errors 0 to 0%");
   EXPECT_EQ(Report()["change"]["throughputPercent"], -10);
   EXPECT_EQ(Clone()["spec"]["hibernate"], true);
 }
