@@ -53,7 +53,10 @@ enum class DefinitionKind : uint8_t {
   kView,
   kRule,
   kOwnedSequence,
+  kPartitionKey,
+  kPartitionConstraint,
   kTrigger,
+
   kFunction,
   kFunctionArguments,
   kFunctionIdentity,

@@ -92,6 +92,7 @@ struct ScopeRelation {
   bool scalar = false;  // a function that returns no row type: its whole row is its one column
   // On the nullable side of an outer join: a column that is NULL only in the rows that it adds.
   int present = -1;
+  int table_oid = -1;  // the column that holds `tableoid`; -1 if that is a constant
 };
 
 struct Scope;
@@ -274,6 +275,8 @@ class Binder {
   std::vector<sql::TypeOid> param_types_;
   int volatile_calls_ = 0;
   std::vector<RelationRead> reads_;
+  std::set<TableId> noted_tables_;  // those in Statement::tables
+  std::map<TableId, std::shared_ptr<const Family>> families_;
   catalog::Oid check_as_ = 0;                   // the owner of the view that is being expanded
   const catalog::PinnedQuery* view_ = nullptr;  // its definition
   std::vector<catalog::Oid> open_views_;

@@ -68,6 +68,7 @@ struct BoundModify {
 
   ConflictAction on_conflict = ConflictAction::kError;
   std::vector<IndexId> arbiters;
+  bool any_arbiter = false;                   // ON CONFLICT has no target
   std::vector<BoundColumn> excluded_columns;  // the proposed row
   BoundAssignments conflict_set;              // over old_columns and excluded_columns
   ExprPtr conflict_where;
@@ -75,6 +76,7 @@ struct BoundModify {
   // Over new_columns (DELETE: old_columns), the other FROM items, and the column number `xmax`.
   std::vector<OutputColumn> returning;
   int xmax = -1;
+  int table_oid = -1;  // the column number of the new row's `tableoid`, if the table has a family
 };
 
 // Calls `fn` for each expression of the statement, as ForEachExpr() does for a query.

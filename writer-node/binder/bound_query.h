@@ -29,6 +29,7 @@ struct Query;
 using QueryPtr = std::unique_ptr<Query>;
 
 struct BoundModify;
+struct Family;  // family.h
 
 // A WITH query that is evaluated once. One that was inlined has neither member.
 struct CommonTable {
@@ -55,6 +56,10 @@ struct From {
   catalog::TablePtr table;        // kTable
   catalog::SequencePtr sequence;  // kSequence
   catalog::Oid check_as = 0;      // whose privileges on the table or view count
+  // Of a table that stands for those below it too. The columns are `tableoid`, and a record that
+  // is the whole row as its own table has it.
+  std::shared_ptr<const Family> family;
+  std::vector<BoundColumn> system_columns;
 
   QueryPtr query;          // kSubquery: columns[i] is its i-th visible output
   catalog::TablePtr view;  // kSubquery: the view that it stands for, if any

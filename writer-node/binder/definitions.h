@@ -37,6 +37,8 @@ class Definitions {
                                         bool exclusion) const;
   sql::SqlResult<std::string> Constraint(const catalog::TableDescriptor& table,
                                          const catalog::ConstraintDescriptor& constraint) const;
+  // Returns what follows PARTITION BY.
+  sql::SqlResult<std::string> PartitionKey(const catalog::TableDescriptor& table) const;
   sql::SqlResult<std::string> DomainCheck(const catalog::TypeDescriptor& domain,
                                           const catalog::DomainCheck& check) const;
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/sql/expr.h"
+#include "writer-node/binder/family.h"
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/catalog/snapshot.h"
 
@@ -23,6 +24,9 @@ struct ForeignKeyRule {
   catalog::TablePtr child;
   catalog::TablePtr parent;
   const catalog::ConstraintDescriptor* constraint = nullptr;  // one of the child's
+  // Of an inbound key: the referenced columns in the changed table, which may be a partition of
+  // `parent`.
+  std::vector<ColumnId> referenced = {};
   // For each referencing column, where an action can need them: its default, and the new value of
   // the referenced column (slot 0) as a value of the referencing one.
   std::vector<sql::ExprPtr> defaults = {};
@@ -45,6 +49,10 @@ struct TableRules {
   std::vector<ForeignKeyRule> outbound;
   std::vector<ForeignKeyRule> inbound;  // empty if the statement only inserts
   std::vector<TriggerRule> triggers;    // those that are enabled, in the order in which they fire
+  // Of a table that the statement or an action names. The set has the rules of all members of the
+  // family that can hold rows.
+  std::vector<PartitionCheck> bounds;
+  FamilyPtr family;
 };
 
 // The rules of a statement's target and of every table that its referential actions can reach.

@@ -118,6 +118,8 @@ struct TriggerDescriptor {
   Oid constraint = 0;
   Oid referenced = 0;
   std::string comment = {};
+  Oid parent = 0;  // the trigger of the partitioned table that it is a copy of
+
   friend bool operator==(const TriggerDescriptor&, const TriggerDescriptor&) = default;
 };
 

@@ -68,6 +68,7 @@ void Fields(V& v, TriggerDescriptor*) {
   v(11, &TriggerDescriptor::constraint);
   v(12, &TriggerDescriptor::referenced);
   v(13, &TriggerDescriptor::comment);
+  v(60, &TriggerDescriptor::parent);
 }
 
 template <typename V>

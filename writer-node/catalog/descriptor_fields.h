@@ -86,6 +86,7 @@ void Fields(V& v, ColumnDescriptor*) {
   v(4, &ColumnDescriptor::storage);
   v(5, &ColumnDescriptor::acl);
   v(6, &ColumnDescriptor::comment);
+  v(60, &ColumnDescriptor::local);
 }
 
 template <typename V>
@@ -109,6 +110,7 @@ void Fields(V& v, IndexDescriptor*) {
   v(7, &IndexDescriptor::clustered);
   v(8, &IndexDescriptor::comment);
   v(9, &IndexDescriptor::deferrable);
+  v(60, &IndexDescriptor::parent);
 }
 
 template <typename V>
@@ -120,6 +122,8 @@ void Fields(V& v, ConstraintDescriptor*) {
   v(5, &ConstraintDescriptor::delete_set_columns);
   v(6, &ConstraintDescriptor::no_inherit);
   v(7, &ConstraintDescriptor::comment);
+  v(60, &ConstraintDescriptor::parent);
+  v(61, &ConstraintDescriptor::local);
 }
 
 template <typename V>
@@ -148,6 +152,32 @@ void Fields(V& v, ViewDefinition*) {
 }
 
 template <typename V>
+void Fields(V& v, PartitionColumn*) {
+  v(1, &PartitionColumn::column);
+  v(2, &PartitionColumn::expression_sql);
+  v(3, &PartitionColumn::type_oid);
+  v(4, &PartitionColumn::typmod);
+  v(5, &PartitionColumn::collation);
+  v(6, &PartitionColumn::opclass);
+}
+
+template <typename V>
+void Fields(V& v, BoundValue*) {
+  v(1, &BoundValue::kind);
+  v(2, &BoundValue::datum);
+}
+
+template <typename V>
+void Fields(V& v, PartitionBound*) {
+  v(1, &PartitionBound::is_default);
+  v(2, &PartitionBound::lower);
+  v(3, &PartitionBound::upper);
+  v(4, &PartitionBound::values);
+  v(5, &PartitionBound::modulus);
+  v(6, &PartitionBound::remainder);
+}
+
+template <typename V>
 void Fields(V& v, TableDescriptor*) {
   v.Extend(1, &TableDescriptor::columns);
   v.Extend(2, &TableDescriptor::primary);
@@ -169,6 +199,11 @@ void Fields(V& v, TableDescriptor*) {
   v(41, &TableDescriptor::policies);
   v(42, &TableDescriptor::row_security);
   v(43, &TableDescriptor::force_row_security);
+  v(60, &TableDescriptor::parents);
+  v(61, &TableDescriptor::children);
+  v(62, &TableDescriptor::partition_strategy);
+  v(63, &TableDescriptor::partition_key);
+  v(64, &TableDescriptor::bound);
 }
 
 template <typename V>

@@ -17,6 +17,7 @@
 #include "common/sql/types.h"
 #include "writer-node/catalog/access_descriptors.h"
 #include "writer-node/catalog/code_descriptors.h"
+#include "writer-node/catalog/partition_descriptors.h"
 
 namespace borealis::catalog {
 
@@ -51,6 +52,8 @@ struct ColumnDescriptor {
   Acl acl = {};
   std::string comment = {};
   TypeLink link = {};
+
+  bool local = true;  // false: the table has it only because a parent does
 
   sql::Type type() const { return link != nullptr ? *link : sql::Type{type_oid, typmod}; }
   friend bool operator==(const ColumnDescriptor&, const ColumnDescriptor&) = default;
@@ -97,6 +100,8 @@ struct IndexDescriptor {
   bool deferrable = false;  // backs a deferrable constraint, and is stored like a non-unique index
   std::string comment = {};
 
+  Oid parent = 0;  // the partitioned index that it is attached to
+
   bool is_exclusion() const { return !columns.empty() && !columns[0].excludes_with.empty(); }
   friend bool operator==(const IndexDescriptor&, const IndexDescriptor&) = default;
 };
@@ -140,6 +145,9 @@ struct ConstraintDescriptor {
   std::vector<ColumnId> delete_set_columns = {};  // ON DELETE SET NULL (...); empty: all
   bool no_inherit = false;
   std::string comment = {};
+
+  Oid parent = 0;     // the key or constraint trigger of the partitioned table that it belongs to
+  bool local = true;  // false: the table has it only because a parent does
 
   // Returns whether `index` is an index of this table that exists for this constraint.
   bool owns_index() const {
@@ -245,6 +253,18 @@ struct TableDescriptor {
   bool row_security = false;
   bool force_row_security = false;  // policies apply to the owner too
 
+  // Partitions and inheritance (inheritance.h). Both ends of a link are stored, so a new child
+  // changes its parent's definition. A partitioned table has indexes, but never a row.
+  std::vector<TableId> parents = {};
+  std::vector<TableId> children = {};
+  PartitionStrategy partition_strategy = PartitionStrategy::kNone;
+  std::vector<PartitionColumn> partition_key = {};
+  std::optional<PartitionBound> bound = {};  // of a partition
+
+  bool is_partitioned() const { return partition_strategy != PartitionStrategy::kNone; }
+  bool is_partition() const { return bound.has_value(); }
+  // Returns whether its name, without ONLY, stands for other tables too.
+  bool heads_family() const { return is_partitioned() || !children.empty(); }
   bool has_storage() const {
     return kind == RelationKind::kTable || kind == RelationKind::kMaterializedView;
   }

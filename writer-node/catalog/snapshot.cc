@@ -4,6 +4,7 @@
 #include <atomic>
 
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/catalog/partition_map.h"
 #include "writer-node/catalog/snapshot_contents.h"
 #include "writer-node/catalog/virtual_tables.h"
 
@@ -185,6 +186,13 @@ std::vector<InboundForeignKey> CatalogSnapshot::ForeignKeysTo(TableId table) con
   return out;
 }
 
+std::shared_ptr<const PartitionMap> CatalogSnapshot::PartitionsOf(
+    const TableDescriptor& table) const {
+  std::shared_ptr<const PartitionMap>& map = cluster_->partition_maps[table.id];
+  if (map == nullptr) map = std::make_shared<const PartitionMap>(*this, table);
+  return map;
+}
+
 std::vector<SequencePtr> CatalogSnapshot::SequencesOwnedBy(TableId table) const {
   std::vector<SequencePtr> out;
   for (const auto& [id, sequence] : contents_->sequences) {
@@ -226,6 +234,7 @@ Result<SnapshotPtr> CatalogSnapshot::With(const std::vector<Change>& changes) co
   auto next = std::make_shared<ClusterContents>(*cluster_);
   next->number = ++last_number;
   next->views.clear();
+  next->partition_maps.clear();
   for (const Change& change : changes) RETURN_IF_ERROR(next->Apply(change));
   LinkTypes(next);
   return ViewOf(next, database_->oid);

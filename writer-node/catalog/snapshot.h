@@ -41,6 +41,7 @@ struct IndexRef {
 
 struct ClusterContents;
 struct DatabaseContents;
+class PartitionMap;
 
 // The view of one database, together with the roles and databases, which all views share. Names are
 // compared exactly: folding to lower case is the parser's. A snapshot shares with the one that it
@@ -101,6 +102,8 @@ class CatalogSnapshot {
 
   // All foreign keys that point at the table, its own included.
   std::vector<InboundForeignKey> ForeignKeysTo(TableId table) const;
+  // Requires a partitioned table of this snapshot. The map is built at the first call.
+  std::shared_ptr<const PartitionMap> PartitionsOf(const TableDescriptor& table) const;
   // Sequences that are dropped with the table.
   std::vector<SequencePtr> SequencesOwnedBy(TableId table) const;
 

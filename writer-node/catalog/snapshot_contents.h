@@ -63,6 +63,7 @@ struct ClusterContents {
   SharedMap<Bytes, Oid> database_of;
   // The snapshots that were handed out, by database.
   mutable std::map<Oid, std::weak_ptr<const CatalogSnapshot>> views;
+  mutable std::map<TableId, std::shared_ptr<const PartitionMap>> partition_maps;
 };
 
 // Sets the links of the tables in cluster->stale_links, and empties that.

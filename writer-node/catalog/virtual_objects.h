@@ -117,6 +117,8 @@ inline constexpr std::string_view kViewQueryTree = "{q0}";
 // Begins the tree of a policy's condition. 'u' for USING or 'c' for WITH CHECK follows, then the
 // policy's name.
 inline constexpr std::string_view kPolicyTreePrefix = "{p0}";
+// Begins the tree of a partition's bound. The partition's OID follows.
+inline constexpr std::string_view kBoundTreePrefix = "{B0}";
 std::string MakeTree(TreeForm form, Oid type, std::string_view text);
 // Returns the default or the generation expression of a column; empty if it has none.
 std::string DefaultTree(const ColumnDescriptor& column);

@@ -41,6 +41,7 @@ struct VirtualSource {
 
 // Each family of tables is in the file of its name.
 std::vector<VirtualSource> RelationSources();
+std::vector<VirtualSource> PartitionSources();
 std::vector<VirtualSource> TypeSources();
 std::vector<VirtualSource> RoutineSources();
 std::vector<VirtualSource> CodeSources();

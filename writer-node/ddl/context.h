@@ -120,6 +120,7 @@ class Context {
   SqlStatus RequireUserTable(const TableDescriptor& table) const;
   // Sets the mode of Lock(), which is ACCESS EXCLUSIVE at first. None: it takes no lock.
   void set_lock_mode(std::optional<wire::LockKind> mode) { lock_mode_ = mode; }
+  std::optional<wire::LockKind> lock_mode() const { return lock_mode_; }
   // Makes Lock() certify what the transaction has read of the table before it had the lock.
   void set_discards_data(bool discards) { discards_data_ = discards; }
   // Locks a table that is about to change, if the transaction waits for locks. Fails with

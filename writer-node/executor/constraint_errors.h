@@ -21,6 +21,9 @@ SqlStatus NotNullViolation(const ExecState& state, const catalog::TableDescripto
                            size_t column, const Row& row);
 SqlStatus CheckViolation(const ExecState& state, const catalog::TableDescriptor& table,
                          const std::string& constraint, const Row& row);
+// `row` is one of `named`, which is `table` or a table above it.
+SqlStatus PartitionViolation(const ExecState& state, const catalog::TableDescriptor& table,
+                             const catalog::TableDescriptor& named, const Row& row);
 SqlStatus CheckOptionViolation(const ExecState& state, const catalog::TableDescriptor& table,
                                const std::string& view, const Row& row);
 // `values` are those of the index's columns.

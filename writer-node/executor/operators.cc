@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/executor/family_scan.h"
 #include "writer-node/planner/explain.h"
 
 namespace borealis::executor {
@@ -60,6 +61,8 @@ OperatorPtr BuildByKind(ExecState* state, const planner::PlanNode& node) {
     case NodeKind::kIndexScan:
     case NodeKind::kPointGet:
       return BuildScan(state, node);
+    case NodeKind::kFamilyScan:
+      return MakeOperator(state, static_cast<const planner::FamilyScan&>(node));
     case NodeKind::kResult:
       return MakeOperator(state, static_cast<const planner::Result&>(node));
     case NodeKind::kValues:

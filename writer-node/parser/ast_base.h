@@ -30,6 +30,7 @@ struct RelationName {
   int location = -1;
   bool temporary = false;  // CREATE TEMPORARY ...
   bool unlogged = false;   // CREATE UNLOGGED ...
+  bool only = false;       // ONLY name
 };
 
 // name = value of WITH (...), COPY options, sequence options.

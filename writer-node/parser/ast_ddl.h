@@ -81,6 +81,44 @@ struct LikeClause {
   bool indexes = false;
 };
 
+struct IndexElement {
+  std::string column;  // "" for an expression
+  ExprPtr expr;
+  bool descending = false;
+  NullsOrder nulls = NullsOrder::kDefault;
+  QualifiedName opclass;
+  QualifiedName collation;
+};
+struct CreateIndexStmt final : Statement {
+  CreateIndexStmt() : Statement(StatementKind::kCreateIndex) {}
+  std::string name;  // "" when absent: the binder makes one
+  RelationName table;
+  std::string method;  // "btree" by default
+  std::vector<IndexElement> elements;
+  std::vector<std::string> including;
+  ExprPtr where;
+  bool unique = false;
+  bool nulls_not_distinct = false;
+  bool if_not_exists = false;
+  bool concurrently = false;
+  std::vector<Option> options;
+};
+
+struct PartitionSpec {
+  std::string strategy;  // as written
+  std::vector<IndexElement> elements;
+};
+
+// FOR VALUES ... or DEFAULT. MINVALUE and MAXVALUE are column references.
+struct PartitionBoundSpec {
+  bool is_default = false;
+  char strategy = 0;  // the letter of pg_partitioned_table.partstrat
+  std::vector<ExprPtr> values, lower, upper;
+  int modulus = 0;
+  int remainder = 0;
+  int location = -1;
+};
+
 enum class OnCommitAction : uint8_t { kNone, kPreserveRows, kDeleteRows, kDrop };
 
 struct CreateTableStmt final : Statement {
@@ -89,6 +127,9 @@ struct CreateTableStmt final : Statement {
   bool if_not_exists = false;
   OnCommitAction on_commit = OnCommitAction::kNone;
   std::vector<LikeClause> likes;
+  std::vector<RelationName> parents;        // of INHERITS or PARTITION OF
+  std::optional<PartitionBoundSpec> bound;  // with it, `columns` have no types
+  std::optional<PartitionSpec> partition_by;
   std::vector<ColumnDef> columns;
   std::vector<ConstraintDef> constraints;
   std::vector<Option> options;
@@ -143,6 +184,11 @@ enum class AlterAction : uint8_t {
   kTriggerState,  // `number` is the letter of pg_trigger.tgenabled; no `name`: all of the user's
   kRowSecurity,   // `number` is 1 or 0
   kForceRowSecurity,
+  kInherit,
+  kNoInherit,
+  kAttachPartition,
+  kDetachPartition,
+  kFinalizeDetach,
   kAlreadySo,  // asks for what always holds: SET WITHOUT OIDS
 };
 struct AlterCommand {
@@ -159,6 +205,10 @@ struct AlterCommand {
   std::optional<bool> identity_always;  // kSetIdentity
   int32_t number = 0;                   // kSetStatistics; kReplicaIdentity: its letter
   std::string storage;                  // kSetStorage
+  bool only = false;                    // the statement says ALTER TABLE ONLY
+  RelationName other;                   // the parent of INHERIT; the partition of ATTACH and DETACH
+  PartitionBoundSpec bound;
+  bool concurrently = false;
 };
 struct AlterTableStmt final : Statement {
   AlterTableStmt() : Statement(StatementKind::kAlterTable) {}
@@ -177,29 +227,6 @@ struct RenameStmt final : Statement {
   std::string old_name;  // kColumn, kConstraint
   std::string new_name;
   bool if_exists = false;
-};
-
-struct IndexElement {
-  std::string column;  // "" for an expression
-  ExprPtr expr;
-  bool descending = false;
-  NullsOrder nulls = NullsOrder::kDefault;
-  QualifiedName opclass;
-  QualifiedName collation;
-};
-struct CreateIndexStmt final : Statement {
-  CreateIndexStmt() : Statement(StatementKind::kCreateIndex) {}
-  std::string name;  // "" when absent: the binder makes one
-  RelationName table;
-  std::string method;  // "btree" by default
-  std::vector<IndexElement> elements;
-  std::vector<std::string> including;
-  ExprPtr where;
-  bool unique = false;
-  bool nulls_not_distinct = false;
-  bool if_not_exists = false;
-  bool concurrently = false;
-  std::vector<Option> options;
 };
 
 struct CreateSequenceStmt final : Statement {

@@ -110,6 +110,13 @@ class Converter {
   StatementPtr ConvertIndex(const ::IndexStmt* node);
   StatementPtr ConvertCreateSequence(const ::CreateSeqStmt* node);
   StatementPtr ConvertAlterSequence(const ::AlterSeqStmt* node);
+
+  // convert_partitions.cc
+  PartitionSpec ConvertPartitionSpec(const ::PartitionSpec* node);
+  PartitionBoundSpec ConvertPartitionBound(const ::PartitionBoundSpec* node);
+  // Returns false for a command of another kind.
+  bool ConvertInheritanceCommand(const ::AlterTableCmd* node, AlterCommand* out);
+
   SequenceOptions ConvertSequenceOptions(const ::List* options);
   StatementPtr ConvertTruncate(const ::TruncateStmt* node);
   std::vector<Option> ConvertOptions(const ::List* list);

@@ -1,7 +1,9 @@
 #include "writer-node/planner/describe.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "writer-node/planner/plan_family.h"
 #include "writer-node/planner/select.h"
 
 namespace borealis::planner {
@@ -265,6 +267,15 @@ class Describer {
     Identity("Command", command + (op.all ? " All" : ""));
   }
 
+  void DescribeFamilyScan(const FamilyScan& scan) {
+    Type(scan.order.empty() ? "Append" : "Merge Append");
+    const auto holds_rows = [](const binder::FamilyMember& m) { return m.router.map == nullptr; };
+    const auto pruned =
+        std::ranges::count_if(scan.family->members, holds_rows) - std::ssize(Children(scan));
+    if (pruned > 0) Detail("Partitions Pruned", std::to_string(pruned));
+    if (!scan.pruning.empty()) Detail("Run-Time Pruning", "true");
+  }
+
   void DescribeChange(const char* operation) {
     Type("ModifyTable", operation);
     Identity("Operation", operation);
@@ -338,6 +349,8 @@ class Describer {
         return Type("Limit");
       case NodeKind::kSetOp:
         return DescribeSetOp(As<SetOp>());
+      case NodeKind::kFamilyScan:
+        return DescribeFamilyScan(As<FamilyScan>());
       case NodeKind::kMaterialize:
         return Type("Materialize");
       case NodeKind::kLockRows:
@@ -368,8 +381,9 @@ NodeDescription DescribeNode(const Plan& plan, const PlanNode& node, bool qualif
 }
 
 std::vector<std::string> ColumnTexts(const PlanNode& node, bool qualified) {
-  const bool own_names =
-      ChangesRows(node) || node.kind == NodeKind::kSetOp || node.kind == NodeKind::kRecursiveUnion;
+  const bool own_names = ChangesRows(node) || node.kind == NodeKind::kSetOp ||
+                         node.kind == NodeKind::kRecursiveUnion ||
+                         node.kind == NodeKind::kFamilyScan;
   Texts out = own_names ? Texts() : InputTexts(node, qualified);
   if (node.kind == NodeKind::kProject)
     return ExprTexts(static_cast<const Project&>(node).exprs, out);

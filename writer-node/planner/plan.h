@@ -110,8 +110,11 @@ struct Materialize final : UnaryNode {
 struct LockTarget {
   catalog::TablePtr table;
   std::vector<int> key_slots;  // of the primary index's columns, in its order
+
   parser::LockStrength strength = parser::LockStrength::kUpdate;
   parser::LockWait wait = parser::LockWait::kBlock;
+  // If it is set, `key_slots` are instead those of the last two columns of a FamilyScan.
+  std::shared_ptr<const binder::Family> family = {};
 };
 struct LockRows final : UnaryNode {
   LockRows() : UnaryNode(NodeKind::kLockRows) {}

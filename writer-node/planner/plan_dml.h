@@ -13,6 +13,7 @@
 
 namespace borealis::binder {
 struct TableRules;
+struct Family;
 }  // namespace borealis::binder
 
 namespace borealis::planner {
@@ -25,15 +26,17 @@ struct Assignments {
 };
 
 // What INSERT, UPDATE, DELETE and MERGE have in common. Yields `returning` for each changed row,
-// computed over the table's row (new for INSERT and UPDATE, old for DELETE), the child's row and
-// xmax. The child is read to its end before the first change: a statement never meets its own
-// changes.
+// computed over the table's row (new for INSERT and UPDATE, old for DELETE), the child's row,
+// xmax and tableoid. The child is read to its end before the first change: a statement never meets
+// its own changes.
 struct DmlNode : UnaryNode {
   using UnaryNode::UnaryNode;
   catalog::TablePtr table;
   std::string alias;
   std::shared_ptr<const std::map<TableId, binder::TableRules>> rules;
-  std::vector<size_t> old_slots;   // where the child's row has the target's columns
+  std::vector<size_t> old_slots;  // where the child's row has the target's columns
+  // Where it has the last two columns of a FamilyScan of the target; empty without one.
+  std::vector<size_t> family_slots;
   std::vector<ExprPtr> returning;  // empty: none (columns is empty then)
   // WITH CHECK OPTION: the name of a view, and its condition over the new row.
   std::vector<std::pair<std::string, ExprPtr>> view_checks;
@@ -50,7 +53,8 @@ struct Insert final : DmlNode {
   ExprPtr filter;   // COPY's WHERE, over the new row; may be null
   ConflictAction on_conflict = ConflictAction::kError;
   std::vector<IndexId> arbiters;  // the unique indexes whose conflicts ON CONFLICT handles
-  // kUpdate: over the existing row followed by the proposed one.
+  bool any_arbiter = false;       // those of a partition's own indexes count too
+  // kUpdate: over the existing row followed by the proposed one and tableoid.
   Assignments conflict_set;
   ExprPtr conflict_where;  // may be null
 };

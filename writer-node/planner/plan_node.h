@@ -52,6 +52,7 @@ enum class NodeKind : uint8_t {
   kHashIndex,
   kRecursiveUnion,
   kFinishWith,
+  kFamilyScan,
 };
 
 // Where an output column comes from, for RowDescription; zeros: computed.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/planner/plan_family.h"
 #include "writer-node/planner/plan_modify.h"
 #include "writer-node/planner/select.h"
 
@@ -11,6 +12,8 @@ namespace {
 // Returns whether stored tables are read by whole unique keys only, at most a few dozen of them.
 bool ReadsPointsOnly(const PlanNode& node, int* gets) {
   constexpr int kMaxGets = 64;
+  // Writers do not notice an ATTACH, so only a strong snapshot tells which partitions there are.
+  if (node.kind == NodeKind::kFamilyScan) return false;
   if (node.kind == NodeKind::kPointGet) {
     const auto& get = static_cast<const PointGet&>(node);
     *gets += static_cast<int>(get.keys.size());
@@ -141,6 +144,13 @@ std::vector<const PlanNode*> Children(const PlanNode& node) {
     case NodeKind::kRecursiveUnion: {
       const auto& op = static_cast<const RecursiveUnion&>(node);
       return {op.left.get(), op.right.get()};
+    }
+    case NodeKind::kFamilyScan: {
+      std::vector<const PlanNode*> scans;
+      for (const PlanPtr& scan : static_cast<const FamilyScan&>(node).scans) {
+        if (scan != nullptr) scans.push_back(scan.get());
+      }
+      return scans;
     }
     case NodeKind::kResult:
     case NodeKind::kValues:

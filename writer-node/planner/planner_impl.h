@@ -130,8 +130,9 @@ class Planner {
   int estimate_depth_ = 0;
   std::map<const binder::Query*, std::pair<double, double>> estimates_;  // rows and cost
   std::map<const binder::CommonTable*, CteSlot> ctes_;
-  std::vector<ExprPtr> made_exprs_;  // conditions that the statement does not hold
-  std::set<int> whole_rows_;         // first column numbers of tables whose whole row is wanted
+  std::map<TableId, double> family_rows_;  // of RowCount()
+  std::vector<ExprPtr> made_exprs_;        // conditions that the statement does not hold
+  std::set<int> whole_rows_;  // first column numbers of tables whose whole row is wanted
 };
 
 // The children of a node, left first.

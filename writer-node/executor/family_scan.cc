@@ -1,0 +1,132 @@
+#include "writer-node/executor/family_scan.h"
+
+#include <algorithm>
+#include <map>
+
+#include "writer-node/executor/sort.h"
+
+namespace borealis::executor {
+namespace {
+
+class FamilyScanOp final : public Operator {
+ public:
+  FamilyScanOp(ExecState* state, const planner::FamilyScan& node)
+      : state_(state), node_(node), less_(node.order, TypesOf(node.columns)) {}
+
+  SqlStatus Open() override {
+    SQL_RETURN_IF_ERROR(state_->Bind(node_.bindings, nullptr));
+    const auto value_of = [this](const sql::Expr& e) -> SqlResult<std::optional<Datum>> {
+      SQL_ASSIGN_OR_RETURN(Datum value, state_->Eval(e));
+      return std::optional(std::move(value));
+    };
+    SQL_ASSIGN_OR_RETURN(members_, planner::PruneFamily(*node_.family, node_.pruning, value_of));
+    std::erase_if(members_, [this](size_t member) { return node_.scans[member] == nullptr; });
+    for (const size_t member : members_) SQL_RETURN_IF_ERROR(Reach(member));
+    opened_ = 0;
+    current_ = nullptr;
+    heads_.clear();
+    return {};
+  }
+
+  SqlResult<bool> Next(Row* row) override {
+    if (!node_.order.empty()) return NextInOrder(row);
+    for (;;) {
+      if (current_ != nullptr) {
+        SQL_ASSIGN_OR_RETURN(const bool more, Read(current_, members_[opened_ - 1], row));
+        if (more) return true;
+        // A scan holds a page of rows. Few are kept, for a loop that opens this node again.
+        if (members_.size() > kKeptScansMax) scans_[members_[opened_ - 1]] = nullptr;
+        current_ = nullptr;
+      }
+      if (opened_ == members_.size()) return false;
+      SQL_ASSIGN_OR_RETURN(current_, OpenNext());
+    }
+  }
+
+ private:
+  static constexpr size_t kKeptScansMax = 8;
+
+  struct Head {
+    Row row;
+    size_t member = 0;
+  };
+
+  // Does for a member what the session and Execution do for the tables that a statement names.
+  SqlStatus Reach(size_t member) {
+    if (!scans_.try_emplace(member).second) return {};
+    txn::Txn& txn = state_->txn();
+    const TableId table = node_.family->members[member].table->id;
+    SQL_RETURN_IF_ERROR(state_->TxnError(txn.LockReachedTable(
+        table, node_.keeps_rows ? wire::LockKind::kRowShare : wire::LockKind::kAccessShare)));
+    if (state_->plan.read_only) return {};
+    return state_->TxnError(txn.UseDefinition(table, /*may_change=*/false));
+  }
+
+  SqlResult<Operator*> OpenNext() {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    const size_t member = members_[opened_++];
+    OperatorPtr& scan = scans_[member];
+    if (scan == nullptr) scan = Build(state_, *node_.scans[member]);
+    SQL_RETURN_IF_ERROR(scan->Open());
+    return scan.get();
+  }
+
+  SqlResult<bool> Read(Operator* scan, size_t position, Row* row) {
+    SQL_ASSIGN_OR_RETURN(const bool more, scan->Next(&own_));
+    if (!more) return false;
+    const binder::FamilyMember& member = node_.family->members[position];
+    const size_t width = member.positions.size();
+    row->resize(width + 2);
+    for (size_t i = 0; i < width; ++i) {
+      (*row)[i] =
+          member.positions[i] < 0 ? Datum() : own_[static_cast<size_t>(member.positions[i])];
+    }
+    (*row)[width] = Datum::Int(member.table->oid);
+    (*row)[width + 1] = node_.keeps_rows ? Datum::Record(nullptr, own_) : Datum();
+    return true;
+  }
+
+  // The heap has the next row of each member, but for that whose row was returned last.
+  SqlResult<bool> NextInOrder(Row* row) {
+    const auto later = [this](const Head& a, const Head& b) { return less_(b.row, a.row); };
+    const auto advance = [&](Operator* scan, size_t member) -> SqlStatus {
+      Head head{{}, member};
+      SQL_ASSIGN_OR_RETURN(const bool more, Read(scan, member, &head.row));
+      if (!more) return {};
+      heads_.push_back(std::move(head));
+      std::push_heap(heads_.begin(), heads_.end(), later);
+      return {};
+    };
+    if (current_ != nullptr) SQL_RETURN_IF_ERROR(advance(std::exchange(current_, nullptr), last_));
+    while (opened_ < members_.size()) {
+      SQL_ASSIGN_OR_RETURN(Operator* const scan, OpenNext());
+      SQL_RETURN_IF_ERROR(advance(scan, members_[opened_ - 1]));
+    }
+    if (heads_.empty()) return false;
+    std::pop_heap(heads_.begin(), heads_.end(), later);
+    *row = std::move(heads_.back().row);
+    last_ = heads_.back().member;
+    current_ = scans_[last_].get();
+    heads_.pop_back();
+    return true;
+  }
+
+  ExecState* const state_;
+  const planner::FamilyScan& node_;
+  const RowLess less_;
+  std::map<size_t, OperatorPtr> scans_;  // has an entry for each member that was reached
+  std::vector<size_t> members_;          // those to read since the last Open()
+  size_t opened_ = 0;                    // so many of them
+  Operator* current_ = nullptr;
+  size_t last_ = 0;
+  std::vector<Head> heads_;
+  Row own_;
+};
+
+}  // namespace
+
+OperatorPtr MakeOperator(ExecState* state, const planner::FamilyScan& node) {
+  return std::make_unique<FamilyScanOp>(state, node);
+}
+
+}  // namespace borealis::executor
