@@ -42,7 +42,7 @@ class PodView {
  private:
   std::string phase() const { return kube::TextAt(pod_, {"status", "phase"}); }
   std::string container_name() const {
-    return is_member() || role() == "backup" ? role() : "writer";
+    return is_member() || role() == "backup" || role() == "pooler" ? role() : "writer";
   }
 
   const Json& pod_;

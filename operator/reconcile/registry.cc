@@ -11,6 +11,7 @@
 #include "operator/reconcile/monitoring/monitoring.h"
 #include "operator/reconcile/parameters/parameters.h"
 #include "operator/reconcile/parametertest/parametertest.h"
+#include "operator/reconcile/pooler/pooler.h"
 #include "operator/reconcile/scaling/scaling.h"
 #include "operator/reconcile/secrets/secrets.h"
 #include "operator/reconcile/security/security.h"
@@ -33,7 +34,7 @@ const std::vector<Feature>& Features() {
       ReadersFeature(),       TlsFeature(),         SecretsFeature(),        ParametersFeature(),
       NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(),      ArchiveFeature(),
       LevelFeature(),         CapacityFeature(),    ForceBootstrapFeature(), DrillFeature(),
-      MonitoringFeature(),    AlarmsFeature(),      CostFeature(),
+      MonitoringFeature(),    AlarmsFeature(),      CostFeature(),           PoolerFeature(),
   };
   return features;
 }

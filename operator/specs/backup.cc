@@ -12,12 +12,7 @@ class BackupPodSpec {
  public:
   BackupPodSpec(const char* command, const PodInputs& inputs)
       : spec_(EmptyPodSpec(inputs.assigned_uids)) {
-    // Images of one release differ only in their name, so this is the release of the members.
-    constexpr std::string_view kStorage = "borealis-storage";
-    std::string image = inputs.revision.images.storage;
-    if (const size_t at = image.rfind(kStorage); at != std::string::npos) {
-      image.replace(at, kStorage.size(), "borealis-backup");
-    }
+    const std::string image = SiblingImage(inputs.revision, "backup");
     spec_["terminationGracePeriodSeconds"] = 2;
     spec_["containers"] = Json::array({{{"name", "backup"},
                                         {"image", image},

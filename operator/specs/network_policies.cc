@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include "operator/specs/pooler.h"
+
 namespace borealis::specs {
 namespace {
 
@@ -54,11 +56,19 @@ std::map<std::string, Json> NetworkPolicies(const api::Cluster& cluster,
   const Json to_members = Json::array(
       {IngressRule({kFramesPort}, Json::array({log_users})),
        IngressRule({kAdminPort}, Json::array({the_operator, RolesPeer(cluster, {"backup"})}))});
-  const Json to_writers = Json::array({IngressRule({kSqlPort, kReadOnlySqlPort}, clients),
-                                       IngressRule({kAdminPort}, Json::array({the_operator}))});
+  Json to_writers = Json::array({IngressRule({kSqlPort, kReadOnlySqlPort}, clients),
+                                 IngressRule({kAdminPort}, Json::array({the_operator}))});
   const std::string members = cluster.name + "-storage", writers = cluster.name + "-sql";
-  return {{members, IngressPolicy(cluster, members, {"storage"}, to_members)},
-          {writers, IngressPolicy(cluster, writers, {"writer", "reader"}, to_writers)}};
+  std::map<std::string, Json> policies;
+  if (PoolerReplicas(cluster) > 0) {
+    const std::string pooler = cluster.name + "-" + kPoolerRole;
+    policies[pooler] = IngressPolicy(cluster, pooler, {kPoolerRole}, Json::array({to_writers[0]}));
+    to_writers.push_back(
+        IngressRule({kProxyLinkPort}, Json::array({RolesPeer(cluster, {kPoolerRole})})));
+  }
+  policies[members] = IngressPolicy(cluster, members, {"storage"}, to_members);
+  policies[writers] = IngressPolicy(cluster, writers, {"writer", "reader"}, to_writers);
+  return policies;
 }
 
 }  // namespace borealis::specs

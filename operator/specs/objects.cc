@@ -4,6 +4,7 @@
 
 #include "operator/specs/internal.h"
 #include "operator/specs/overlay.h"
+#include "operator/specs/pooler.h"
 
 namespace borealis::specs {
 namespace {
@@ -213,6 +214,7 @@ std::map<std::string, Json> DisruptionBudgets(const api::Cluster& cluster, const
   // A budget for a single pod could never be met: a drain would wait for ever.
   if (cluster.hibernate) return all;
   if (cluster.writers > 1) add("writer", cluster.writers - 1, nullptr);
+  if (PoolerReplicas(cluster) > 1) add(kPoolerRole, PoolerReplicas(cluster) - 1, nullptr);
   if (cluster.members < 2) return all;
   const auto& members = identity.members;
   if (!open_zone.empty()) {

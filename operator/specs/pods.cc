@@ -55,28 +55,6 @@ void RequireZone(Json& spec, const Json& in_zone) {
   for (Json& term : terms) term["matchExpressions"].push_back(in_zone);
 }
 
-// Pods of the same cluster and role rather stand on different nodes.
-Json Apart(const api::Cluster& cluster, const std::string& role) {
-  return {{"preferredDuringSchedulingIgnoredDuringExecution",
-           Json::array(
-               {{{"weight", 50},
-                 {"podAffinityTerm",
-                  {{"topologyKey", "kubernetes.io/hostname"},
-                   {"labelSelector",
-                    {{"matchLabels", {{kClusterLabel, cluster.name}, {kRoleLabel, role}}}}}}}}})}};
-}
-
-// What becomes of a pod whose node Kubernetes does not hear from: it is deleted after so many
-// seconds; never if that is negative.
-Json Tolerations(int seconds) {
-  Json all = Json::array();
-  for (const char* taint : {"node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"}) {
-    all.push_back({{"key", taint}, {"operator", "Exists"}, {"effect", "NoExecute"}});
-    if (seconds >= 0) all.back()["tolerationSeconds"] = seconds;
-  }
-  return all;
-}
-
 // "1=host:port@zone", as members and writers are told.
 std::vector<std::string> MemberFlags(const api::Cluster& cluster, const char* flag,
                                      const std::vector<Member>& members) {
@@ -203,6 +181,46 @@ std::string HashOfInputs(const Json& inputs) {
 
 }  // namespace
 
+// Pods of the same cluster and role rather stand on different nodes.
+Json Apart(const api::Cluster& cluster, const std::string& role) {
+  return {{"preferredDuringSchedulingIgnoredDuringExecution",
+           Json::array(
+               {{{"weight", 50},
+                 {"podAffinityTerm",
+                  {{"topologyKey", "kubernetes.io/hostname"},
+                   {"labelSelector",
+                    {{"matchLabels", {{kClusterLabel, cluster.name}, {kRoleLabel, role}}}}}}}}})}};
+}
+
+// What becomes of a pod whose node Kubernetes does not hear from: it is deleted after so many
+// seconds; never if that is negative.
+Json Tolerations(int seconds) {
+  Json all = Json::array();
+  for (const char* taint : {"node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"}) {
+    all.push_back({{"key", taint}, {"operator", "Exists"}, {"effect", "NoExecute"}});
+    if (seconds >= 0) all.back()["tolerationSeconds"] = seconds;
+  }
+  return all;
+}
+
+void PreferZone(Json& spec, const Identity& identity, const std::string& zone) {
+  if (zone.empty() || identity.zone_key.empty()) return;
+  const Json preference = {{"matchExpressions", Json::array({InZone(identity, zone)})}};
+  spec["affinity"]["nodeAffinity"] = {
+      {"preferredDuringSchedulingIgnoredDuringExecution",
+       Json::array({{{"weight", 100}, {"preference", preference}}})}};
+}
+
+// Images of one release differ only in their name.
+std::string SiblingImage(const Revision& revision, const std::string& program) {
+  constexpr std::string_view kStorage = "borealis-storage";
+  std::string image = revision.images.storage;
+  if (const size_t at = image.rfind(kStorage); at != std::string::npos) {
+    image.replace(at, kStorage.size(), "borealis-" + program);
+  }
+  return image;
+}
+
 void PodExtras::Add(const PodExtras& more) {
   urgent |= more.urgent;
   Append(flags, more.flags);
@@ -321,13 +339,7 @@ Json WriterPod(const api::Cluster& cluster, const Identity& identity, const std:
   Append(command, Json(MemberFlags(cluster, "--member=", identity.members)));
   container["readinessProbe"] = HttpProbe("/readyz", 0, 1, 2);
   container["livenessProbe"] = HttpProbe("/healthz", 30, 10, 12);
-  // Preferred, not required: with its zone gone a writer runs elsewhere.
-  if (!zone.empty() && !identity.zone_key.empty()) {
-    const Json preference = {{"matchExpressions", Json::array({InZone(identity, zone)})}};
-    spec["affinity"]["nodeAffinity"] = {
-        {"preferredDuringSchedulingIgnoredDuringExecution",
-         Json::array({{{"weight", 100}, {"preference", preference}}})}};
-  }
+  PreferZone(spec, identity, zone);
   // A writer holds no data: it moves off a lost node soon.
   spec["tolerations"] = Tolerations(15);
   AddExtras(spec, inputs);

@@ -108,6 +108,15 @@ void UseClusterTls(const api::Cluster& cluster, const std::string& name, Json* p
   container["command"].push_back(std::string("--tls-dir=") + kTlsDirectory);
 }
 
+void UsePoolerTls(const api::Cluster& cluster, Json* pod_spec) {
+  UseClusterTls(cluster, kProxyCertificate, pod_spec);
+  if (!pod_spec->contains("volumes")) return;
+  (*pod_spec)["volumes"].back() = TlsVolume(cluster, kProxyCertificate, /*serves_sql=*/true);
+  Json& command = (*pod_spec)["containers"][0]["command"];
+  command.push_back(std::string("--client-tls-dir=") + kTlsDirectory + "/clients");
+  command.push_back("--tls-reload-interval=2s");
+}
+
 std::vector<std::string> ServerNames(const api::Cluster& cluster) {
   std::vector<std::string> services = {cluster.name, ReaderServiceName(cluster)};
   // With those of the writers to come, so that none starts with a certificate that lacks its name.

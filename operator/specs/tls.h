@@ -17,6 +17,7 @@ enum class TlsStep : uint8_t { kPlain, kAccept, kDial, kRequire };
 constexpr const char* kOperatorCertificate = "operator";
 constexpr const char* kClientsCertificate = "clients";  // shown to SQL clients
 constexpr const char* kBackupCertificate = "backup";
+constexpr const char* kProxyCertificate = "proxy";
 // The key there of the CAs that SQL clients should trust.
 constexpr const char* kClientsCaKey = "clients-ca.crt";
 
@@ -36,6 +37,9 @@ PodExtras TlsExtras(const api::Cluster& cluster, const std::string& pod, TlsStep
 // Gives the first container of another pod the certificate `name` and --tls-dir, if the cluster's
 // status says that members take TLS. For programs that dial members and do not listen.
 void UseClusterTls(const api::Cluster& cluster, const std::string& name, Json* pod_spec);
+
+// Does the same for a pod of the pooler, which also shows SQL clients their certificate.
+void UsePoolerTls(const api::Cluster& cluster, Json* pod_spec);
 
 // Returns the host names of the certificate for SQL clients.
 std::vector<std::string> ServerNames(const api::Cluster& cluster);

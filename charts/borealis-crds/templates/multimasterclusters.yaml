@@ -120,7 +120,7 @@ spec:
                       spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                        description: Any part of a PodSpec. The program's container is named storage or writer.
+                        description: Any part of a PodSpec. The program's container is named storage, writer or pooler.
                         properties:
                           hostname: {type: string}
                           subdomain: {type: string}
@@ -216,7 +216,7 @@ spec:
                       spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                        description: Any part of a PodSpec. The program's container is named storage or writer.
+                        description: Any part of a PodSpec. The program's container is named storage, writer or pooler.
                         properties:
                           hostname: {type: string}
                           subdomain: {type: string}
@@ -458,6 +458,65 @@ spec:
                 maxProperties: 256
                 additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
                 description: Switches and other parameters of this cluster alone, by the same names as in a ParameterGroup. They override the group's.
+              pooler:
+                type: object
+                description: Puts borealis-proxy behind the cluster and reader endpoints, so that connections are pooled and survive their writer. Adding or removing it restarts the writers, one at a time.
+                properties:
+                  replicas: {type: integer, default: 3, minimum: 1, maximum: 9, description: 'Pods, spread over the zones.'}
+                  maxClients: {type: integer, default: 20000, minimum: 1, maximum: 1000000, description: Client connections of each pod.}
+                  maxWaiting: {type: integer, default: 10000, minimum: 1, maximum: 1000000, description: Requests that may wait for a writer in each pod; further ones fail with 53300.}
+                  waitTimeoutSeconds: {type: integer, default: 60, minimum: 1, maximum: 3600, description: How long a request waits for a writer before it fails with 53300.}
+                  drainSeconds: {type: integer, default: 30, minimum: 0, maximum: 3600, description: How long running transactions of a pod that goes may take to finish.}
+                  image: {type: string, minLength: 1, maxLength: 512, description: 'By default a pod starts with the image of the cluster''s release, and keeps it through upgrades.'}
+                  resources:
+                    type: object
+                    description: Of the container, as in a Pod.
+                    properties:
+                      requests:
+                        type: object
+                        additionalProperties:
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                          - {type: integer}
+                          - {type: string}
+                          pattern: ^([0-9]+([.][0-9]+)?)(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?$
+                      limits:
+                        type: object
+                        additionalProperties:
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                          - {type: integer}
+                          - {type: string}
+                          pattern: ^([0-9]+([.][0-9]+)?)(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?$
+                  podTemplate:
+                    type: object
+                    description: Overlay for the pods. Containers, volumes and environment variables are merged by name. A change restarts the pods, one at a time.
+                    properties:
+                      metadata:
+                        type: object
+                        properties:
+                          labels:
+                            type: object
+                            maxProperties: 64
+                            additionalProperties: {type: string, maxLength: 63, pattern: '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$'}
+                            x-kubernetes-validations:
+                            - {rule: 'self.all(key, !key.startsWith(''borealisdb.io/'') && key != ''app.kubernetes.io/managed-by'')', message: keys under borealisdb.io/ and app.kubernetes.io/managed-by belong to the operator; use another key}
+                          annotations:
+                            type: object
+                            maxProperties: 64
+                            additionalProperties: {type: string}
+                            x-kubernetes-validations:
+                            - {rule: 'self.all(key, !key.startsWith(''borealisdb.io/'') && key != ''app.kubernetes.io/managed-by'')', message: keys under borealisdb.io/ and app.kubernetes.io/managed-by belong to the operator; use another key}
+                      spec:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        description: Any part of a PodSpec. The program's container is named storage, writer or pooler.
+                        properties:
+                          hostname: {type: string}
+                          subdomain: {type: string}
+                          restartPolicy: {type: string}
+                        x-kubernetes-validations:
+                        - {rule: '!has(self.hostname) && !has(self.subdomain) && !has(self.restartPolicy)', message: 'a podTemplate cannot set hostname, subdomain or restartPolicy, which the operator depends on; remove the field'}
               readers:
                 type: object
                 description: Read-only SQL pods behind the Service <cluster>-ro. They have the writers' resources and pod template.
@@ -813,6 +872,13 @@ spec:
                     items: {type: string}
                     description: Parameters that some pods take only at their next start.
                   trialWriter: {type: string, description: The writer that tries a change.}
+              pooler:
+                type: object
+                properties:
+                  desired: {type: integer}
+                  ready: {type: integer}
+                  active: {type: boolean, description: Whether the endpoints lead to the pooler.}
+                  olderImage: {type: integer, description: Pods that keep the image from before an upgrade. Deleting one replaces it and closes its connections.}
               readers:
                 type: object
                 properties:

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "operator/reconcile/cluster/objects.h"
+#include "operator/reconcile/pooler/pooler.h"
 
 namespace borealis::reconcile {
 namespace {
@@ -26,7 +27,8 @@ std::string OpenZone(const Run& run) {
 
 Outcome EnsureServices(Run& run) {
   Status failed;
-  const auto services = specs::Services(run.cluster);
+  auto services = specs::Services(run.cluster);
+  RouteThroughPooler(run, &services[run.cluster.name]);
   for (const auto& [name, service] : services) {
     KeepFirst(&failed, EnsureObject(run, kube::Services(), service));
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "operator/reconcile/cluster/objects.h"
+#include "operator/reconcile/pooler/pooler.h"
 #include "operator/reconcile/scaling/scaling.h"
 #include "operator/specs/network_policies.h"
 #include "operator/specs/secrets.h"
@@ -49,6 +50,7 @@ Outcome EnsureReaderService(Run& run) {
   }
   Json service = specs::SqlEndpoint(run.cluster, name, "reader");
   if (ServingReaders(run) == 0) service["spec"]["selector"][specs::kRoleLabel] = "writer";
+  RouteThroughPooler(run, &service);
   service["spec"]["ports"][0]["targetPort"] = specs::kReadOnlySqlPort;
   return RetryUnlessOk(EnsureObject(run, kube::Services(), service));
 }

@@ -82,6 +82,9 @@ std::vector<CertificateSubject> SubjectsOf(const Run& run, const ClusterId& id) 
       {kOwnServerCertificate, std::nullopt, specs::ServerNames(run.cluster)},
       {specs::kOperatorCertificate, pki::Identity{id, "operator", "operator"}},
       {specs::kBackupCertificate, pki::Identity{id, "backup", "backup"}}};
+  if (!run.cluster.At("/pooler").is_null()) {
+    all.push_back({specs::kProxyCertificate, pki::Identity{id, "proxy", "proxy"}});
+  }
   for (const specs::Member& member : run.identity.members) {
     all.push_back({member.pod, pki::Identity{id, "member", std::to_string(member.id)}});
   }

@@ -141,7 +141,8 @@ Status ProxyServer::Start(env::Network& network, const std::string& address) {
     rpc::Hello mine;
     mine.cluster = options_.cluster;
     mine.role = rpc::Role::kWriter;
-    mine.id = sessions_->services().txns->storage()->incarnation().value();
+    // With the name it tells this process from others, also before it has an incarnation.
+    mine.id = static_cast<uint64_t>(sessions_->started().time_since_epoch().count());
     mine.name = sessions_->options().writer_name;
     return mine;
   };

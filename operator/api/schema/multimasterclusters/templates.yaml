@@ -51,7 +51,7 @@ properties:
               spec:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
-                description: Any part of a PodSpec. The program's container is named storage or writer.
+                description: Any part of a PodSpec. The program's container is named storage, writer or pooler.
                 properties:
                   hostname: {type: string}
                   subdomain: {type: string}
@@ -60,5 +60,8 @@ properties:
                   - rule: "!has(self.hostname) && !has(self.subdomain) && !has(self.restartPolicy)"
                     message: a podTemplate cannot set hostname, subdomain or restartPolicy, which the operator depends on; remove the field
       storage:
+        properties:
+          podTemplate: *pod
+      pooler:
         properties:
           podTemplate: *pod
