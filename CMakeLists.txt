@@ -11,17 +11,17 @@ include(BorealisModule)
 
 enable_testing()
 
-foreach(area proto common storage-node writer-node backup operator chaos bench tests/sim tests/lock_sim)
+foreach(area proto common storage-node writer-node backup operator plugin console chaos bench tests/sim tests/lock_sim)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${area}/CMakeLists.txt)
     add_subdirectory(${area})
   endif()
 endforeach()
 
-# The programs that go into the images, and the command line tool.
+# The programs that go into the images, and the command line tools.
 file(STRINGS images/programs programs)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS images/programs)
 list(TRANSFORM programs PREPEND borealis-)
 add_custom_target(programs)
-add_dependencies(programs ${programs} borealis-ctl)
+add_dependencies(programs ${programs} borealis-ctl kubectl-borealis)
 
 borealis_write_module_list()

@@ -1,0 +1,1 @@
+borealis_module(cli DEPS base env kube kube_client EXTERNAL json)

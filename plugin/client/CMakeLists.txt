@@ -1,0 +1,1 @@
+borealis_module(kube_client DEPS base env kube EXTERNAL json PRIVATE_EXTERNAL curl yaml openssl)
