@@ -1,5 +1,7 @@
 #include "common/wire/request.h"
 
+#include "common/wire/feed.h"
+
 namespace borealis::wire {
 namespace {
 
@@ -48,6 +50,7 @@ constexpr uint32_t kLevelOfOp[] = {
     kLevel1,  // kDelete
     0,        // kDelta
     0,        // kMessage
+    kLevel2,  // kAppend
 };
 
 Status CheckRecord(const char* p, uint32_t level) {
@@ -63,7 +66,7 @@ Status CheckRecord(const char* p, uint32_t level) {
     return Unsupported("commit request: op " + std::to_string(op) + " is reserved");
   }
   if (r.key_len < kIndexPrefixBytes || r.key_len > kKeyBytesMax) return Bad("key length");
-  if (r.value_len != 0 && r.op != Op::kPut) return Bad("value without put");
+  if (r.value_len != 0 && r.op != Op::kPut && r.op != Op::kAppend) return Bad("value without put");
   if (r.shape == AccessShape::kPoint) {
     if (r.end_len != 0) return Bad("a point with an end");
     const bool writes = r.op != Op::kNone;
@@ -140,7 +143,7 @@ std::string_view AccessKindName(AccessKind kind) {
 void RequestBuilder::AddPoint(AccessKind kind, Op op, ByteView key, ByteView value,
                               Version base_version) {
   BOREALIS_CHECK(key.size() >= kIndexPrefixBytes);
-  BOREALIS_CHECK(op == Op::kPut || value.empty());
+  BOREALIS_CHECK(op == Op::kPut || op == Op::kAppend || value.empty());
   AppendRecord(&records_, AccessShape::kPoint, kind, op, key.size(), 0, value.size(), base_version);
   keys_ += key;
   values_ += value;
@@ -221,6 +224,12 @@ Result<RequestView> RequestView::Parse(ByteView bytes, uint32_t level) {
     keys += uint64_t{r.key_len} + r.end_len;
     values += r.value_len;
     if (values > values_bytes) return Bad("values exceed their block");
+    if (r.op != Op::kAppend) continue;
+    view.append_ = bytes.substr(bytes.size() - r.value_len);
+    if (i + 1 != view.count_ || view.part_.part == Part::kChunk || key != FeedHeadPrefix() ||
+        r.kind != AccessKind::kWriteUnchecked || AppendLength(view.append_) == 0) {
+      return Bad("a malformed or misplaced append");
+    }
   }
   if (keys != view.keys_bytes_ || values != values_bytes) return Bad("unused bytes");
   return view;

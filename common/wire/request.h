@@ -62,7 +62,9 @@ enum class AccessKind : uint8_t {
 };
 
 // kDelta (a bounded commutative change) and kMessage (NOTIFY) are reserved: Parse refuses them.
-enum class Op : uint8_t { kNone = 0, kPut = 1, kDelete = 2, kDelta = 3, kMessage = 4 };
+// kAppend (level 2) adds the transaction's head to the change feed (feed.h). It can only be the last
+// access of a whole request or a final part, and is not certified.
+enum class Op : uint8_t { kNone = 0, kPut = 1, kDelete = 2, kDelta = 3, kMessage = 4, kAppend = 5 };
 
 inline bool IsLock(AccessKind kind) {
   return kind <= AccessKind::kUpdate;
@@ -73,7 +75,7 @@ bool LocksConflict(AccessKind a, AccessKind b);
 std::string_view AccessKindName(AccessKind kind);
 
 // One access, borrowed. For a point `end` is empty; a range is [key, end) within one index prefix,
-// and only kRead may be a range. `value` is empty unless op is kPut.
+// and only kRead may be a range. `value` is empty unless op is kPut or kAppend.
 struct Access {
   AccessShape shape = AccessShape::kPoint;
   AccessKind kind = AccessKind::kRead;
@@ -142,6 +144,8 @@ class RequestView {
   uint64_t acked_watermark() const { return acked_watermark_; }
   uint32_t access_count() const { return count_; }
   ByteView bytes() const { return bytes_; }
+  // Returns the value of its kAppend; empty if it has none.
+  ByteView append() const { return append_; }
 
   class Cursor {
    public:
@@ -167,6 +171,7 @@ class RequestView {
     return part_.part == Part::kWhole ? kRequestHeaderBytes : kLargeRequestHeaderBytes;
   }
   ByteView bytes_;
+  ByteView append_;
   TxnId txn_;
   PartOf part_;
   uint64_t acked_watermark_ = 0;

@@ -171,7 +171,7 @@ void AddWrites(const wire::RequestView& request, Version version, LargeRecord re
   auto cursor = request.accesses();
   wire::Access access;
   while (cursor.Next(&access)) {
-    if (access.op == wire::Op::kNone) continue;
+    if (access.op == wire::Op::kNone || access.op == wire::Op::kAppend) continue;
     batch->mutations.push_back(
         {access.key, access.value, version, access.op == wire::Op::kDelete, record});
   }
@@ -182,8 +182,12 @@ void AddWrites(const wire::RequestView& request, Version version, LargeRecord re
 mvcc::ApplyBatch BatchOf(const std::vector<std::shared_ptr<const CertifiedEntry>>& entries) {
   mvcc::ApplyBatch batch;
   for (const auto& entry : entries) {
+    auto head = entry->appended.begin();
     for (const AcceptedRequest& accepted : entry->accepted) {
       AddWrites(accepted.request, accepted.version, LargeRecord(), &batch);
+      if (head == entry->appended.end() || head->version != accepted.version) continue;
+      batch.mutations.push_back({head->key, head->value, head->version, false, LargeRecord()});
+      ++head;
     }
     for (const StagedChunk& chunk : entry->staged) {
       AddWrites(chunk.request, chunk.stamp, chunk.record, &batch);

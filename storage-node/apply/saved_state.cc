@@ -28,6 +28,7 @@ enum Section : uint32_t {
   kTimeline = 7,
   kHolds = 8,
   kRetained = 13,
+  kFeed = 14,
 };
 constexpr uint32_t kRequiredSections = 5;
 
@@ -87,6 +88,9 @@ Bytes StateMachine::Save() const {
     certifier_.retained()->Save(out);
     large_.SaveBlocks(out);
   });
+  if (feed_end_ != wire::kFirstLsn) {
+    state.Add(kFeed, [&](Bytes* out) { PutU64(out, feed_end_.value()); });
+  }
   return state.Finish(kFormatLevel2, index_);
 }
 
@@ -171,6 +175,10 @@ Status StateMachine::LoadSection(uint32_t tag, ByteView bytes) {
     RETURN_IF_ERROR(certifier_.retained()->Load(&in));
     RETURN_IF_ERROR(large_.LoadBlocks(&in));
     return in.done() ? Status::Ok() : Corruption("saved state: the key blocks are damaged");
+  }
+  if (tag == kFeed && bytes.size() == sizeof(uint64_t) && level_ >= wire::kLevel2) {
+    feed_end_ = wire::Lsn(GetU64(bytes.data()));
+    return Status::Ok();
   }
   if (tag == kWindow) {
     const Version version = loaded_version_;

@@ -233,6 +233,7 @@ void StateMachine::LoadAccesses(const wire::RequestView& view,
   auto cursor = view.accesses();
   wire::Access access;
   while (cursor.Next(&access)) {
+    if (access.op == wire::Op::kAppend) continue;  // the last one, so no index shifts
     accesses->push_back(
         {static_cast<certifier::Shape>(access.shape), static_cast<certifier::Kind>(access.kind),
          static_cast<certifier::Op>(access.op), access.base_version, access.key, access.end});
@@ -243,6 +244,15 @@ void StateMachine::RecordWindow(const TxnId& txn) {
   if (window_ == nullptr) return;
   window_->Append(certifier_.version(), txn, accesses_);
   window_->DropTo(certifier_.floor());
+}
+
+// The position is assigned here, in the order of the versions, so the feed needs no lock and its
+// appends never conflict.
+void StateMachine::AppendToFeed(const wire::RequestView& view, CertifiedEntry* entry) {
+  if (view.append().empty()) return;
+  feed_end_ = feed_end_.Plus(wire::AppendLength(view.append()));
+  entry->appended.push_back({version(), wire::FeedHeadKey(feed_end_),
+                             wire::StoredFeedHead(view.append(), version(), timeline_.now())});
 }
 
 Verdict StateMachine::Certify(const wire::RequestView& view, CertifiedEntry* entry) {
@@ -259,6 +269,7 @@ Verdict StateMachine::Certify(const wire::RequestView& view, CertifiedEntry* ent
   if (verdict.kind == VerdictKind::kAccepted) {
     entry->accepted.push_back({verdict.version, view});
     RecordWindow(txn);
+    AppendToFeed(view, entry);
   }
   AppendStored(&entry->stored_verdicts, verdict);
   hash_.Add(entry->index, static_cast<uint8_t>(verdict.kind), verdict.version);
@@ -293,6 +304,7 @@ Status StateMachine::FromStore(const wire::RequestView& view, StoredReader* stor
     if (MutantIs(Mutant::kWindowRecomputed)) accesses_.clear();
     certifier_.Record(txn, verdict->version, accesses_);
     RecordWindow(txn);
+    AppendToFeed(view, entry);
   }
   hash_.Add(entry->index, static_cast<uint8_t>(verdict->kind), verdict->version);
   table_.Keep(*verdict);

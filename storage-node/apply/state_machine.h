@@ -12,6 +12,7 @@
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
+#include "common/wire/feed.h"
 #include "common/wire/messages.h"
 #include "common/wire/request.h"
 #include "storage-node/apply/hold_table.h"
@@ -45,6 +46,13 @@ struct EndedLarge {
   Version version;
 };
 
+// The row of the change feed that an accepted request has appended.
+struct FeedRow {
+  Version version;
+  Bytes key;
+  Bytes value;
+};
+
 // One decided entry.
 struct CertifiedEntry {
   LogIndex index;
@@ -52,6 +60,7 @@ struct CertifiedEntry {
   std::vector<AcceptedRequest> accepted;  // dense versions, ascending
   std::vector<StagedChunk> staged;
   std::vector<EndedLarge> ended;
+  std::vector<FeedRow> appended;
   Bytes stored_verdicts;  // for the store; empty if there is nothing to store
   size_t bytes = 0;       // of the payload, for bounds
   // The state after it.
@@ -150,6 +159,7 @@ class StateMachine {
   void Prefetch(ByteView request);
   static void LoadAccesses(const wire::RequestView& view, std::vector<certifier::Access>* accesses);
   void RecordWindow(const TxnId& txn);
+  void AppendToFeed(const wire::RequestView& view, CertifiedEntry* entry);
   Status LoadSection(uint32_t tag, ByteView bytes);
 
   certifier::Certifier certifier_;
@@ -160,6 +170,7 @@ class StateMachine {
   HoldTable holds_;
   LogIndex index_;
   Version horizon_;
+  wire::Lsn feed_end_ = wire::kFirstLsn;
   uint32_t level_ = 1;
   uint32_t level_max_;
   Version loaded_version_;  // while loading

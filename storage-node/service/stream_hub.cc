@@ -124,7 +124,8 @@ size_t StreamHub::FillBatch(const Subscriber& subscriber, wire::StreamBatch* bat
       wire::Access access;
       while (!request.own && cursor.Next(&access)) {
         if (access.op == wire::Op::kNone) continue;
-        request.accesses.push_back({access.op, access.key, access.value});
+        // Of an append, writers only need to know that there was one.
+        request.accesses.push_back(access.op == wire::Op::kAppend ? wire::StreamAccess{wire::Op::kPut, access.key, {}} : wire::StreamAccess{access.op, access.key, access.value});
       }
       batch->requests.push_back(std::move(request));
     }

@@ -45,7 +45,8 @@ wire::Verdict FakeCluster::Certify(ByteView request) {
     accesses.insert(accesses.end(), more.begin(), more.end());
   }
   BOREALIS_CHECK(accesses.size() == part.accesses_before);
-  const auto own = view->Decode();
+  auto own = view->Decode();
+  if (!view->append().empty()) own.pop_back();  // it keeps no change feed
   accesses.insert(accesses.end(), own.begin(), own.end());
   const certifier::Decision decision = Decide(verdict.txn, accesses);
   if (decision.outcome == certifier::Outcome::kInvalid) {

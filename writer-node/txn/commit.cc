@@ -52,6 +52,7 @@ void Txn::BuildRequest(wire::RequestBuilder* builder) const {
     AddAccesses(own.key(), own.access(), builder, builder);
   }
   AddReadSet(builder);
+  AddFeedHead(builder);
 }
 
 void Txn::AddReadSet(wire::RequestBuilder* builder) const {
@@ -155,6 +156,7 @@ Result<CommitResult> Txn::Commit() {
   buffer_->ResolvePending(manager_->storage_->local_version());
   EndStatementReads();
   CertifyReadsOfAlteredTables();
+  SealChanges();
   if (const Status size = CheckSize(); !size.ok()) {
     Rollback();
     return size;

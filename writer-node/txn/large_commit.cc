@@ -92,6 +92,7 @@ Status Txn::CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) c
   }
   RETURN_IF_ERROR(flush().status());
   AddReadSet(rest);
+  AddFeedHead(rest);
   // Without a chunk (the catalog's rows alone) it is a whole request.
   if (before > 0) rest->SetPart({wire::Part::kFinal, 0, before});
   return buffer_->status();

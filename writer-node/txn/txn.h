@@ -202,7 +202,8 @@ class Txn {
   // asking the leader, where that is safe (nested_statement.cc). It must not read afterwards.
   void ReuseSnapshot();
   // Reads at a version that another transaction has exported.
-  Status UseSnapshot(Version version);
+  // An `ageless` one is not ended for its age: the first copy of a subscriber may take long.
+  Status UseSnapshot(Version version, bool ageless = false);
   // Makes it read-only, at the version that `version` returns when it is first needed. Null makes
   // it read the present again. If it has had a snapshot already, all further reads fail instead.
   void ReadPast(std::function<Result<Version>()> version);
@@ -315,6 +316,13 @@ class Txn {
   // Makes the commit fail if anything that this transaction reads of the table, before or after
   // this call, was modified since. Writing or deleting the table's descriptor has the same effect.
   void CertifyReadsOf(TableId table);
+
+  // ---- the change feed (change_feed.cc)
+  // Adds records to those that the commit appends to the feed. They are undone like writes.
+  Status RecordChanges(uint32_t database, ByteView records);
+  // Returns true, and remembers the description, unless it is the table's last one that still
+  // stands. The caller must then record it.
+  bool IsNewDescription(uint32_t table, ByteView description);
 
   // ---- savepoints: a stack; setting one costs nothing
   Savepoint SetSavepoint();
@@ -449,6 +457,10 @@ class Txn {
   std::vector<TableId> AlteredTables() const;
   void CertifyReadsOfAlteredTables();
   // end of ddl_reads.cc
+  // change_feed.cc
+  void SealChanges();
+  void AddFeedHead(wire::RequestBuilder* builder) const;
+  // end of change_feed.cc
   void EndStatementReads();
   void CountWrites() const;
   void End(Version committed);
@@ -466,6 +478,7 @@ class Txn {
   bool snapshot_strong_ = false;
   bool start_local_ = false;
   bool snapshot_too_old_ = false;
+  bool snapshot_ageless_ = false;
   std::function<Result<Version>()> past_version_;  // of ReadPast
   // Set by NestedStatement: how many frames keep their snapshot over BeginStatement(), and the
   // snapshot of the outermost statement, which must stay readable.
@@ -502,6 +515,14 @@ class Txn {
   uint64_t snapshot_statement_ = 0;        // the one that took the snapshot
   bool skipped_changed_ = false;
   uint64_t system_writes_ = 0;
+
+  struct Feed {
+    TxnId pages = {};  // names its pages; none until there is one
+    uint64_t next_page = 0;
+    uint32_t database = 0;
+    std::map<uint32_t, Bytes> described = {};
+    Bytes head = {};  // set at the commit
+  } feed_;
 
   TxnId id_;
   FailureKind failure_ = FailureKind::kNone;
@@ -600,6 +621,7 @@ class TxnManager : public storage_client::StreamObserver {
   int to_skip_ = 0;        // statements that do not ask ahead
   std::unordered_map<Incarnation, std::string> writer_names_;
   WriteCounts write_counts_;
+  uint64_t feed_pages_ = 0;  // the last number that named a transaction's pages
 };
 
 // System tables that belong to this layer; the catalog's own start above (docs/formats/catalog.md).
