@@ -31,6 +31,9 @@ enum class ObjectClass : uint32_t {
   kExtension = 3079,
   kPolicy = 3256,
   kCollation = 3456,
+  kPublication = 6104,
+  kPublicationTable = 6106,
+  kPublicationSchema = 6237,
 };
 
 struct ObjectName {

@@ -17,6 +17,7 @@ namespace borealis::sql {
 
 class CatalogLookup;
 class HistoryAccess;
+class ReplicationAccess;
 class RoutineRunner;
 struct DateTimeSettings;
 
@@ -155,6 +156,8 @@ class SessionContext {
   virtual RoutineRunner* Routines() { return nullptr; }
   // Returns what reads the past; null where that is not possible.
   virtual HistoryAccess* History() { return nullptr; }
+  // Returns what reaches replication slots; null where there are none.
+  virtual ReplicationAccess* Replication() { return nullptr; }
   // Makes pg_dump include the rows of a table of the extension whose script is running.
   virtual SqlStatus DumpExtensionTable(uint32_t table, std::string_view condition) {
     return FeatureNotSupported("an extension here");

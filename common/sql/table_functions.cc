@@ -97,7 +97,6 @@ void RegisterCoreTableFunctions(RegistryBuilder* b) {
             {"baredesc", kText}},
            KeywordRows);
   b->Table("pg_partition_ancestors", {kRegclass}, {{"relid", kRegclass}}, NoRows);
-  b->Table("pg_get_publication_tables", {kText}, {{"relid", kOid}}, NoRows);
 }
 
 TableFunctionRowsPtr MakeFixedRows(std::vector<Row> rows) {

@@ -62,8 +62,8 @@ enum class AccessKind : uint8_t {
 };
 
 // kDelta (a bounded commutative change) and kMessage (NOTIFY) are reserved: Parse refuses them.
-// kAppend (level 2) adds the transaction's head to the change feed (feed.h). It can only be the last
-// access of a whole request or a final part, and is not certified.
+// kAppend (level 2) adds the transaction's head to the change feed (feed.h). It can only be the
+// last access of a whole request or a final part, and is not certified.
 enum class Op : uint8_t { kNone = 0, kPut = 1, kDelete = 2, kDelta = 3, kMessage = 4, kAppend = 5 };
 
 inline bool IsLock(AccessKind kind) {

@@ -125,7 +125,9 @@ size_t StreamHub::FillBatch(const Subscriber& subscriber, wire::StreamBatch* bat
       while (!request.own && cursor.Next(&access)) {
         if (access.op == wire::Op::kNone) continue;
         // Of an append, writers only need to know that there was one.
-        request.accesses.push_back(access.op == wire::Op::kAppend ? wire::StreamAccess{wire::Op::kPut, access.key, {}} : wire::StreamAccess{access.op, access.key, access.value});
+        request.accesses.push_back(access.op == wire::Op::kAppend
+                                       ? wire::StreamAccess{wire::Op::kPut, access.key, {}}
+                                       : wire::StreamAccess{access.op, access.key, access.value});
       }
       batch->requests.push_back(std::move(request));
     }

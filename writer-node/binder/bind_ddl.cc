@@ -26,6 +26,8 @@ Clause ClauseOfUse(RowExprUse use) {
       return Clause::kIndexPredicate;
     case RowExprUse::kUsing:
       return Clause::kAlterUsing;
+    case RowExprUse::kRowFilter:
+      return Clause::kWhere;
   }
   return Clause::kCheck;
 }
@@ -114,7 +116,7 @@ sql::SqlResult<ExprPtr> BindRowExpr(const parser::Expr& expr, const RowExprTarge
     });
     const int location = value->location;
     if (target.use == RowExprUse::kIndex) return binder.ResolveUnknown(std::move(value));
-    if (target.use == RowExprUse::kIndexPredicate) {
+    if (target.use == RowExprUse::kIndexPredicate || target.use == RowExprUse::kRowFilter) {
       return Check(sql::CoerceToBool(std::move(value), "WHERE"), location);
     }
     if (target.use == RowExprUse::kCheck || target.use == RowExprUse::kDomainCheck) {

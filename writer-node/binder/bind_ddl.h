@@ -24,7 +24,8 @@ enum class RowExprUse : uint8_t {
   kGenerated,
   kIndex,
   kIndexPredicate,
-  kUsing,  // of ALTER COLUMN ... TYPE
+  kUsing,      // of ALTER COLUMN ... TYPE
+  kRowFilter,  // of a publication
 };
 
 struct RowExprTarget {

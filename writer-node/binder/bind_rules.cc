@@ -5,6 +5,7 @@
 
 #include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/guard.h"
+#include "writer-node/catalog/table_feed.h"
 
 namespace borealis::binder {
 namespace {
@@ -77,12 +78,41 @@ std::vector<size_t> PositionsUsed(const catalog::TableDescriptor& table,
   return {used.begin(), used.end()};
 }
 
+std::shared_ptr<const catalog::TableFeed> BindFeed(Binder& binder, const catalog::TablePtr& table,
+                                                   StoredExprBinder* stored) {
+  auto feed = catalog::TableFeed::Of(binder.catalog_, *table, [stored](const std::string& filter) {
+    std::vector<size_t> positions;
+    sql::Visit(*stored->Bind(filter, Clause::kCheck), [&positions](const sql::Expr& e) {
+      if (e.kind == sql::ExprKind::kColumn) positions.push_back(e.slot);
+      return true;
+    });
+    return positions;
+  });
+  if (feed == nullptr) return feed;
+  // The plan keeps the names of partitioned tables that changes are published under.
+  for (const catalog::FeedRoute& route : feed->relation().routes) {
+    if (route.root != 0) binder.NoteTable(binder.catalog_.FindTableByOid(route.root));
+  }
+  return feed;
+}
+
+// As in PostgreSQL, the statement fails even if it changes no row. The executor checks partitions,
+// and the tables that referential actions reach.
+void CheckReplicaIdentity(const TableRules& rules, bool updates, bool deletes) {
+  if (rules.feed == nullptr || rules.table->is_partitioned()) return;
+  sql::SqlStatus status;
+  if (updates) status = rules.feed->CheckAllowed(catalog::kPublishUpdate);
+  if (deletes && status.ok()) status = rules.feed->CheckAllowed(catalog::kPublishDelete);
+  if (!status.ok()) Rethrow(std::move(status), -1);
+}
+
 TableRules BindOwnRules(Binder& binder, const catalog::TablePtr& table) {
   binder.NoteTable(table);
   TableRules rules;
   rules.table = table;
   rules.triggers = BindTriggers(binder, table);
   StoredExprBinder stored(binder, table);
+  rules.feed = BindFeed(binder, table, &stored);
   for (size_t i = 0; i < table->columns.size(); ++i) {
     const catalog::ColumnDescriptor& column = table->columns[i];
     if (column.generated_sql.empty()) continue;
@@ -168,6 +198,7 @@ sql::SqlResult<catalog::IndexExpressions> BindIndexExpressions(
 RuleSetPtr BindRules(Binder& binder, const catalog::TablePtr& table, bool updates, bool deletes) {
   auto rules = std::make_shared<RuleSet>();
   rules->emplace(table->id, BindOwnRules(binder, table));
+  CheckReplicaIdentity(rules->at(table->id), updates, deletes);
   // A table, and whether its rows are deleted rather than updated.
   using Step = std::pair<TableId, bool>;
   std::vector<Step> pending;

@@ -12,6 +12,10 @@
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/catalog/snapshot.h"
 
+namespace borealis::catalog {
+class TableFeed;
+}  // namespace borealis::catalog
+
 namespace borealis::binder {
 
 struct IndexRule {
@@ -49,6 +53,7 @@ struct TableRules {
   std::vector<ForeignKeyRule> outbound;
   std::vector<ForeignKeyRule> inbound;  // empty if the statement only inserts
   std::vector<TriggerRule> triggers;    // those that are enabled, in the order in which they fire
+  std::shared_ptr<const catalog::TableFeed> feed;  // null unless the table is published
   // Of a table that the statement or an action names. The set has the rules of all members of the
   // family that can hold rows.
   std::vector<PartitionCheck> bounds;

@@ -233,6 +233,9 @@ Status Ddl::Remove(const DatabaseDescriptor& database) {
   RETURN_IF_ERROR(txn_->Delete(DatabaseKey(database.oid), AccessKind::kUpdate));
   ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(database.oid));
   for (const auto& [oid, schema] : catalog->schemas()) RETURN_IF_ERROR(RemoveWithContents(schema));
+  for (const auto& [oid, publication] : catalog->publications()) {
+    RETURN_IF_ERROR(Remove(*publication));
+  }
   return MoveNames(NamesOf(&database), {});
 }
 

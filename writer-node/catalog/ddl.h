@@ -27,6 +27,7 @@ class Ddl {
   Status Put(CollationDescriptor* collation);
   Status Put(RoutineDescriptor* routine);
   Status Put(ExtensionDescriptor* extension);
+  Status Put(PublicationDescriptor* publication);
   // Raises schema_version of an existing table; rows of indexes that it has lost become garbage.
   Status Put(TableDescriptor* table);
   // A new sequence starts at its start value. An existing one keeps its state.
@@ -38,6 +39,7 @@ class Ddl {
   Status Remove(const CollationDescriptor& collation);
   Status Remove(const RoutineDescriptor& routine);
   Status Remove(const ExtensionDescriptor& extension);
+  Status Remove(const PublicationDescriptor& publication);
   Status Remove(const TableDescriptor& table);
   Status Remove(const SequenceDescriptor& sequence);
   // Stores a new database (its OID is always assigned here) with the schemas pg_catalog,
@@ -52,6 +54,8 @@ class Ddl {
   // Holds KEY SHARE on the type, relation, sequence, routine or collation with that OID, if it is
   // stored.
   Status PinObject(const CatalogSnapshot& catalog, Oid oid);
+  // Keeps a table from appearing in the publication's schemas beside this transaction.
+  Status ExcludeNewTables(const PublicationDescriptor& publication);
   // Inserts the role, or replaces the one with its name.
   Status PutRole(RoleDescriptor role);
   // Removes a schema with all that is in it.
@@ -81,6 +85,7 @@ class Ddl {
   static std::vector<NameEntry> NamesOf(const RoleDescriptor* role);
   static std::vector<NameEntry> NamesOf(const RoutineDescriptor* routine);
   static std::vector<NameEntry> NamesOf(const ExtensionDescriptor* extension);
+  static std::vector<NameEntry> NamesOf(const PublicationDescriptor* publication);
   Status AssignOid(Oid* oid);
 
   // Makes the rows of an index garbage once this transaction commits: sweeper.h.

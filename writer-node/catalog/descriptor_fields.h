@@ -110,6 +110,7 @@ void Fields(V& v, IndexDescriptor*) {
   v(7, &IndexDescriptor::clustered);
   v(8, &IndexDescriptor::comment);
   v(9, &IndexDescriptor::deferrable);
+  v(50, &IndexDescriptor::replica_identity);
   v(60, &IndexDescriptor::parent);
 }
 
@@ -199,6 +200,7 @@ void Fields(V& v, TableDescriptor*) {
   v(41, &TableDescriptor::policies);
   v(42, &TableDescriptor::row_security);
   v(43, &TableDescriptor::force_row_security);
+  v(50, &TableDescriptor::publications);
   v(60, &TableDescriptor::parents);
   v(61, &TableDescriptor::children);
   v(62, &TableDescriptor::partition_strategy);

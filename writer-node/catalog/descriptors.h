@@ -18,6 +18,7 @@
 #include "writer-node/catalog/access_descriptors.h"
 #include "writer-node/catalog/code_descriptors.h"
 #include "writer-node/catalog/partition_descriptors.h"
+#include "writer-node/catalog/publication_descriptors.h"
 
 namespace borealis::catalog {
 
@@ -100,7 +101,8 @@ struct IndexDescriptor {
   bool deferrable = false;  // backs a deferrable constraint, and is stored like a non-unique index
   std::string comment = {};
 
-  Oid parent = 0;  // the partitioned index that it is attached to
+  Oid parent = 0;                 // the partitioned index that it is attached to
+  bool replica_identity = false;  // named by REPLICA IDENTITY USING INDEX
 
   bool is_exclusion() const { return !columns.empty() && !columns[0].excludes_with.empty(); }
   friend bool operator==(const IndexDescriptor&, const IndexDescriptor&) = default;
@@ -251,7 +253,8 @@ struct TableDescriptor {
   std::vector<TriggerDescriptor> triggers = {};  // by name, the order in which they fire
   std::vector<PolicyDescriptor> policies = {};   // by name
   bool row_security = false;
-  bool force_row_security = false;  // policies apply to the owner too
+  bool force_row_security = false;                   // policies apply to the owner too
+  std::vector<PublicationMember> publications = {};  // those that list it by name
 
   // Partitions and inheritance (inheritance.h). Both ends of a link are stored, so a new child
   // changes its parent's definition. A partitioned table has indexes, but never a row.

@@ -4,6 +4,7 @@
 
 #include "writer-node/catalog/code_fields.h"
 #include "writer-node/catalog/descriptor_fields.h"
+#include "writer-node/catalog/publication_fields.h"
 #include "writer-node/catalog/tagged.h"
 
 namespace borealis::catalog {
@@ -262,6 +263,9 @@ Bytes RoutineKey(Oid oid) {
 Bytes ExtensionKey(Oid oid) {
   return Key32(kExtensionsTable, oid);
 }
+Bytes PublicationKey(Oid oid) {
+  return Key32(kPublicationsTable, oid);
+}
 Bytes StatisticsKey(TableId table) {
   return Key32(kStatisticsTable, table.value());
 }
@@ -280,6 +284,12 @@ Bytes Encode(const RoutineDescriptor& routine) {
 }
 Bytes Encode(const ExtensionDescriptor& extension) {
   return static_cast<char>(kFormat) + tagged::Encode(extension);
+}
+Bytes Encode(const PublicationDescriptor& publication) {
+  return static_cast<char>(kFormat) + tagged::Encode(publication);
+}
+Result<PublicationDescriptor> DecodePublication(ByteView bytes) {
+  return DecodeTagged<PublicationDescriptor>(bytes, "publication");
 }
 Result<RoutineDescriptor> DecodeRoutine(ByteView bytes) {
   return DecodeTagged<RoutineDescriptor>(bytes, "routine");

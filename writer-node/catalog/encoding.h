@@ -31,10 +31,14 @@ inline constexpr TableId kNotificationsTable{30};
 inline constexpr TableId kIndexBuildsTable{31};
 inline constexpr TableId kRoutinesTable{40};
 inline constexpr TableId kExtensionsTable{41};
+inline constexpr TableId kPublicationsTable{50};
+inline constexpr TableId kSlotsTable{51};
+inline constexpr TableId kFeedStateTable{52};
 // The tables whose rows make up a CatalogSnapshot.
-inline constexpr TableId kSnapshotTables[] = {
-    kTablesTable, kSequencesTable,  kRolesTable,      kDatabasesTable, kSchemasTable,
-    kTypesTable,  kCollationsTable, kStatisticsTable, kRoutinesTable,  kExtensionsTable};
+inline constexpr TableId kSnapshotTables[] = {kTablesTable,     kSequencesTable,   kRolesTable,
+                                              kDatabasesTable,  kSchemasTable,     kTypesTable,
+                                              kCollationsTable, kStatisticsTable,  kRoutinesTable,
+                                              kExtensionsTable, kPublicationsTable};
 
 // The first id of the counter of tables and sequences in the user keyspace.
 inline constexpr uint64_t kFirstTableId = 100;
@@ -54,9 +58,10 @@ Bytes TypeKey(Oid oid);
 Bytes CollationKey(Oid oid);
 Bytes RoutineKey(Oid oid);
 Bytes ExtensionKey(Oid oid);
+Bytes PublicationKey(Oid oid);
 Bytes StatisticsKey(TableId table);
 // Reserves a name of a kind ('d' database, 'n' schema, 't' type, 'c' collation, 'f' routine, 'x'
-// extension) within a scope.
+// extension, 'p' publication) within a scope.
 Bytes ObjectNameKey(char kind, Oid scope, std::string_view name);
 // Returns the scope of the names in a schema, unique in the cluster. That is the schema's OID,
 // except that `public` has the same OID everywhere, and so takes that of its database.
@@ -73,6 +78,8 @@ Bytes Encode(const TypeDescriptor& type);
 Bytes Encode(const CollationDescriptor& collation);
 Bytes Encode(const RoutineDescriptor& routine);
 Bytes Encode(const ExtensionDescriptor& extension);
+Bytes Encode(const PublicationDescriptor& publication);
+Result<PublicationDescriptor> DecodePublication(ByteView bytes);
 Result<RoutineDescriptor> DecodeRoutine(ByteView bytes);
 Result<ExtensionDescriptor> DecodeExtension(ByteView bytes);
 Result<TypeDescriptor> DecodeType(ByteView bytes);

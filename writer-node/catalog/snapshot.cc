@@ -174,6 +174,14 @@ bool CatalogSnapshot::RelationExists(std::string_view schema, std::string_view n
          FindVirtualTable(schema, name) != nullptr;
 }
 
+PublicationPtr CatalogSnapshot::FindPublication(std::string_view name) const {
+  return FindByName(contents_->publications, name);
+}
+
+PublicationPtr CatalogSnapshot::FindPublicationByOid(Oid oid) const {
+  return FindOrNull(contents_->publications, oid);
+}
+
 std::vector<InboundForeignKey> CatalogSnapshot::ForeignKeysTo(TableId table) const {
   std::vector<InboundForeignKey> out;
   const auto& keys = contents_->foreign_keys;
@@ -215,6 +223,9 @@ const SharedMap<Oid, CollationPtr>& CatalogSnapshot::collations() const {
 }
 const SharedMap<Oid, SchemaDescriptor>& CatalogSnapshot::schemas() const {
   return contents_->schemas;
+}
+const SharedMap<Oid, PublicationPtr>& CatalogSnapshot::publications() const {
+  return contents_->publications;
 }
 const SharedMap<Oid, RolePtr>& CatalogSnapshot::roles() const {
   return cluster_->roles;

@@ -26,6 +26,7 @@ using TypePtr = std::shared_ptr<const TypeDescriptor>;
 using CollationPtr = std::shared_ptr<const CollationDescriptor>;
 using RoutinePtr = std::shared_ptr<const RoutineDescriptor>;
 using ExtensionPtr = std::shared_ptr<const ExtensionDescriptor>;
+using PublicationPtr = std::shared_ptr<const PublicationDescriptor>;
 using StatisticsPtr = std::shared_ptr<const Bytes>;
 
 // A foreign key seen from the table it points at.
@@ -89,6 +90,8 @@ class CatalogSnapshot {
   ExtensionPtr FindExtensionByOid(Oid oid) const;
   // Returns the extension that the object with that OID belongs to.
   ExtensionPtr ExtensionOf(Oid member) const;
+  PublicationPtr FindPublication(std::string_view name) const;
+  PublicationPtr FindPublicationByOid(Oid oid) const;
   RolePtr FindRole(std::string_view name) const;
   RolePtr FindRoleByOid(Oid oid) const;
   DatabasePtr FindDatabase(std::string_view name) const;
@@ -114,6 +117,7 @@ class CatalogSnapshot {
   const SharedMap<Oid, CollationPtr>& collations() const;
   const SharedMap<Oid, RoutinePtr>& routines() const;
   const SharedMap<Oid, ExtensionPtr>& extensions() const;
+  const SharedMap<Oid, PublicationPtr>& publications() const;
   const SharedMap<Oid, SchemaDescriptor>& schemas() const;
   const SharedMap<Oid, RolePtr>& roles() const;
   const SharedMap<Oid, DatabasePtr>& databases() const;

@@ -125,6 +125,10 @@ void Set(Oid oid, const ExtensionPtr& extension, DatabaseContents* in) {
   PutOrErase(&in->extensions, oid, extension);
 }
 
+void Set(Oid oid, const PublicationPtr& publication, DatabaseContents* in) {
+  PutOrErase(&in->publications, oid, publication);
+}
+
 void Set(Oid oid, const CollationPtr& collation, DatabaseContents* in) {
   PutOrErase(&in->collations, oid, collation);
 }
@@ -164,6 +168,8 @@ void NoteStale(const CollationDescriptor&, const DatabaseContents&,
 }
 void NoteStale(const RoutineDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
 void NoteStale(const ExtensionDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
+void NoteStale(const PublicationDescriptor&, const DatabaseContents&,
+               ClusterContents::StaleLinks*) {}
 void NoteStale(const SequenceDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
 void NoteStale(const SchemaDescriptor&, const DatabaseContents&, ClusterContents::StaleLinks*) {}
 
@@ -199,6 +205,7 @@ Status ApplyInDatabase(const CatalogSnapshot::Change& change, uint32_t id,
                      contents->sequences.begin() == contents->sequences.end() &&
                      contents->types.begin() == contents->types.end() &&
                      contents->routines.begin() == contents->routines.end() &&
+                     contents->publications.begin() == contents->publications.end() &&
                      contents->extensions.begin() == contents->extensions.end();
   if (!empty) cluster->contents.Put(database, std::move(contents));
   return Status::Ok();
@@ -222,6 +229,7 @@ Status ClusterContents::Apply(const CatalogSnapshot::Change& change) {
   if (table == kCollationsTable) return ApplyInDatabase(change, id, DecodeCollation, this);
   if (table == kRoutinesTable) return ApplyInDatabase(change, id, DecodeRoutine, this);
   if (table == kExtensionsTable) return ApplyInDatabase(change, id, DecodeExtension, this);
+  if (table == kPublicationsTable) return ApplyInDatabase(change, id, DecodePublication, this);
   if (table == kRolesTable) {
     ASSIGN_OR_RETURN(const RolePtr role, DecodeRow(value, DecodeRole));
     PutOrErase(&roles, id, role);

@@ -28,6 +28,7 @@ struct DatabaseContents {
   SharedMap<Oid, SchemaDescriptor> schemas;
   SharedMap<Oid, RoutinePtr> routines;
   SharedMap<Oid, ExtensionPtr> extensions;
+  SharedMap<Oid, PublicationPtr> publications;
   // Derived from those.
   SharedMap<Name, Relation> relations_by_name;
   SharedMap<Oid, Relation> relations_by_oid;

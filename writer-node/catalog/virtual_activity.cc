@@ -29,17 +29,6 @@ const std::string& DatabaseOf(const RowMaker& rows, const ActivityRow& session) 
   return session.database.empty() ? rows.catalog().database().name : session.database;
 }
 
-// Returns what all writers report. If they cannot be asked, the read fails.
-template <typename T>
-std::vector<T> FromAllWriters(RowMaker& rows,
-                              const std::function<sql::SqlResult<std::vector<T>>()>& ask) {
-  if (!ask) return {};
-  sql::SqlResult<std::vector<T>> answer = ask();
-  if (answer.ok()) return *std::move(answer);
-  rows.Fail(answer.status());
-  return {};
-}
-
 // Returns whether the current role may see what `role` runs.
 bool SeesWorkOf(const RowMaker& rows, Oid role) {
   if (rows.context().session == nullptr) return true;

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "writer-node/catalog/virtual_code.h"
+#include "writer-node/catalog/virtual_replication.h"
 #include "writer-node/catalog/virtual_schema.h"
 
 namespace borealis::catalog {
@@ -164,9 +165,11 @@ void AddTypeDependencies(RowMaker& rows, const TypeDescriptor& type) {
 
 void PgDepend(RowMaker& rows) {
   const CatalogSnapshot& catalog = rows.catalog();
-  ListCodeDependencies(rows, [&rows](const Address& object, const Address& on, char type) {
+  const auto depend = [&rows](const Address& object, const Address& on, char type) {
     Depend(rows, object, on, type);
-  });
+  };
+  ListCodeDependencies(rows, depend);
+  ListPublicationDependencies(catalog, depend);
   const std::optional<Oid> key = rows.OidKey("objid");
   if (const auto relation = key ? FindRelationEntry(catalog, *key) : std::nullopt) {
     if (relation->sequence != nullptr) {
@@ -219,6 +222,9 @@ void PgShdepend(RowMaker& rows) {
       DependOnRoles(rows, in, {ObjectClass::kRelation, sequence->oid}, sequence->owner,
                     sequence->acl);
     }
+    for (const auto& [oid, publication] : contents->publications()) {
+      DependOnRoles(rows, in, {ObjectClass::kPublication, oid}, publication->owner, {});
+    }
     for (const auto& [oid, type] : contents->types()) {
       DependOnRoles(rows, in, {ObjectClass::kType, oid}, type->owner, type->acl);
     }
@@ -262,6 +268,9 @@ void PgDescription(RowMaker& rows) {
   ListCodeComments(catalog, [&rows](const Address& object, const std::string& comment) {
     AddComment(rows, object, comment);
   });
+  for (const auto& [oid, publication] : catalog.publications()) {
+    AddComment(rows, {ObjectClass::kPublication, oid}, publication->comment);
+  }
   for (const auto& [oid, schema] : catalog.schemas()) {
     AddComment(rows, {ObjectClass::kSchema, oid}, schema.comment);
   }

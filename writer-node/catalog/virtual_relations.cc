@@ -153,6 +153,7 @@ void AddIndex(RowMaker& rows, const TableDescriptor& table, const IndexDescripto
       .Bool("indisexclusion", index.is_exclusion());
   rows.Bool("indimmediate", constraint == nullptr || !constraint->deferrable);
   rows.Bool("indisclustered", index.clustered).Bool("indisready", true).Bool("indislive", true);
+  rows.Bool("indisreplident", table.replica_identity == 'i' && index.replica_identity);
   rows.Bool("indisvalid", index.state == IndexState::kPublic);
   rows.Ints("indkey", keys).Ints("indcollation", collations);
   rows.Ints("indclass", classes).Ints("indoption", options);

@@ -49,6 +49,7 @@ std::vector<VirtualSource> AccessSources();
 std::vector<VirtualSource> DependencySources();
 std::vector<VirtualSource> ActivitySources();
 std::vector<VirtualSource> LockSources();
+std::vector<VirtualSource> ReplicationSources();
 std::vector<VirtualSource> InformationTableSources();
 std::vector<VirtualSource> InformationConstraintSources();
 std::vector<VirtualSource> InformationPrivilegeSources();
@@ -133,6 +134,17 @@ class RowMaker {
   std::vector<sql::Row> rows_;
   sql::SqlStatus status_;
 };
+
+// Returns what all writers report. If they cannot be asked, the read fails.
+template <typename T>
+std::vector<T> FromAllWriters(RowMaker& rows,
+                              const std::function<sql::SqlResult<std::vector<T>>()>& ask) {
+  if (!ask) return {};
+  sql::SqlResult<std::vector<T>> answer = ask();
+  if (answer.ok()) return *std::move(answer);
+  rows.Fail(answer.status());
+  return {};
+}
 
 // These visit the wanted objects, given the columns that hold their OID and name ("" for none).
 void ForEachRelation(RowMaker& rows, std::string_view oid_column, std::string_view name_column,

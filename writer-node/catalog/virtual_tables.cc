@@ -81,7 +81,7 @@ struct VirtualRegistry {
     AddShapes(kBorealisShapes, kBorealisSchemaOid, true);
     for (const auto family :
          {RelationSources, TypeSources, RoutineSources, AccessSources, DependencySources,
-          ActivitySources, LockSources, InformationTableSources, CodeSources,
+          ActivitySources, LockSources, ReplicationSources, InformationTableSources, CodeSources,
           InformationConstraintSources, InformationPrivilegeSources}) {
       for (const VirtualSource& source : family()) by_name.at(source.name).source = source;
     }

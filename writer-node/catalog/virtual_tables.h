@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/sql/datum.h"
+#include "writer-node/catalog/replication_rows.h"
 #include "writer-node/catalog/snapshot.h"
 
 namespace borealis::sql {
@@ -130,6 +131,8 @@ struct VirtualContext {
   std::function<sql::SqlResult<std::vector<ActivityRow>>()> activity;
   std::function<sql::SqlResult<std::vector<StatementRow>>()> statements;
   std::function<sql::SqlResult<std::vector<IndexBuildRow>>()> index_builds;
+  std::function<sql::SqlResult<std::vector<SlotRow>>()> slots;
+  std::function<sql::SqlResult<std::vector<SlotUserRow>>()> slot_users;
   // Called now and then while rows are made: there may be very many.
   std::function<void()> give_way;
 };

@@ -128,6 +128,12 @@ SqlStatus SetColumnNotNull(Context& c, TableDescriptor* table,
   if (std::ranges::count(table->primary.columns, column->id, &IndexColumn::column) > 0) {
     return {"42P16", "column " + Quoted(column->name) + " is in a primary key"};
   }
+  for (const IndexDescriptor& index : table->secondary) {
+    if (index.replica_identity &&
+        std::ranges::count(index.columns, column->id, &IndexColumn::column) > 0) {
+      return {"42P16", "column " + Quoted(column->name) + " is in index used as replica identity"};
+    }
+  }
   column->not_null = false;
   return {};
 }

@@ -10,6 +10,7 @@
 #include "writer-node/ddl/indexes.h"
 #include "writer-node/ddl/online.h"
 #include "writer-node/ddl/options.h"
+#include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/tables.h"
 #include "writer-node/executor/deferred.h"
 
@@ -157,6 +158,11 @@ SqlStatus SetLogged(Context& c, TableDescriptor* table, const AlterCommand& comm
     return {"42P16", "cannot change logged status of table " + Quoted(table->name) +
                          " because it is temporary"};
   }
+  if (PersistenceOf(command) == Persistence::kUnlogged && !table->publications.empty()) {
+    return SqlStatus("55000", "cannot change table " + Quoted(table->name) +
+                                  " to unlogged because it is part of a publication")
+        .WithDetail("Unlogged relations cannot be replicated.");
+  }
   table->persistence = PersistenceOf(command);
   SQL_RETURN_IF_ERROR(CheckReferencesStayLogged(c, *table));
   for (const catalog::SequencePtr& owned : c.catalog().SequencesOwnedBy(table->id)) {
@@ -174,11 +180,6 @@ SqlStatus SetCluster(Context&, TableDescriptor* table, const AlterCommand& comma
   }
   table->primary.clustered = table->has_primary_key() && table->primary.name == command.name;
   for (IndexDescriptor& index : table->secondary) index.clustered = index.name == command.name;
-  return {};
-}
-
-SqlStatus SetReplicaIdentity(Context&, TableDescriptor* table, const AlterCommand& command) {
-  table->replica_identity = static_cast<char>(command.number);
   return {};
 }
 

@@ -11,6 +11,7 @@
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/foreign_keys.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/sequences.h"
 
@@ -26,6 +27,7 @@ SqlStatus CheckNotReadByOthers(const Context& c, const TableDescriptor& table,
                     Quoted(other.name) + ".");
   }
   SQL_RETURN_IF_ERROR(CheckNotReadByCode(c, table, column));
+  SQL_RETURN_IF_ERROR(CheckNotReadByRowFilter(c, table, column));
   for (const auto& [id, view] : c.catalog().tables()) {
     if (!ViewReads(*view, table.oid, column.id)) continue;
     return SqlStatus("0A000", "cannot alter type of a column used by a view or rule")

@@ -146,6 +146,7 @@ std::optional<Object> ObjectByOid(const catalog::CatalogSnapshot& catalog, Oid o
   if (catalog.FindSchemaByOid(oid) != nullptr) return Object{Object::Kind::kSchema, oid};
   if (catalog.FindRoutineByOid(oid)) return Object{Object::Kind::kRoutine, oid};
   if (catalog.FindExtensionByOid(oid)) return Object{Object::Kind::kExtension, oid};
+  if (catalog.FindPublicationByOid(oid)) return Object{Object::Kind::kPublication, oid};
   return std::nullopt;
 }
 

@@ -7,6 +7,7 @@
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/indexes.h"
 #include "writer-node/ddl/lock_modes.h"
+#include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/schemas.h"
 #include "writer-node/ddl/sequences.h"
@@ -79,6 +80,7 @@ constexpr StatementRule kStatementRules[] = {
     {StatementKind::kCreateCollation, "CREATE COLLATION",
      Call<parser::CreateCollationStmt, CreateCollation>},
     {StatementKind::kReindex, "REINDEX", Call<parser::ReindexStmt, Reindex>},
+    {StatementKind::kPublication, nullptr, Call<parser::PublicationStmt, RunPublicationStatement>},
     // CodeCommandTag() names these.
     {StatementKind::kCreateRoutine, nullptr, Call<parser::CreateRoutineStmt, CreateRoutine>},
     {StatementKind::kAlterRoutine, nullptr, Call<parser::AlterRoutineStmt, AlterRoutine>},
@@ -118,6 +120,9 @@ std::vector<TablePtr> TemporaryTables(const Context& c) {
 std::string CommandTag(const Statement& statement) {
   const auto* rule = std::ranges::find(kStatementRules, statement.kind, &StatementRule::kind);
   if (rule == std::end(kStatementRules)) return "";
+  if (statement.kind == StatementKind::kPublication) {
+    return PublicationCommandTag(Downcast<parser::PublicationStmt>(statement));
+  }
   if (rule->tag == nullptr) return CodeCommandTag(statement);
   if (statement.kind == StatementKind::kCreateTableAs &&
       Downcast<parser::CreateTableAsStmt>(statement).materialized) {

@@ -8,6 +8,7 @@
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/publications.h"
 
 namespace borealis::ddl {
 namespace {
@@ -115,6 +116,7 @@ class DependentFinder {
       return std::ranges::count(key.ref_columns, column.id) > 0;
     });
     OfViews(table.oid, column.id);
+    std::ranges::copy(PublicationDependentsOf(table, column), std::back_inserter(found_));
   }
 
   void OfSchema(Oid schema) {
@@ -238,6 +240,13 @@ std::string Describe(const Context& c, const Object& object) {
       return DescribeRoutine(c, *catalog.FindRoutineByOid(object.oid));
     case Kind::kExtension:
       return "extension " + catalog.FindExtensionByOid(object.oid)->name;
+    case Kind::kPublication:
+      return "publication " + catalog.FindPublicationByOid(object.oid)->name;
+    case Kind::kPublicationMember:
+      return "publication of " + whole + " in " +
+             Describe(c, {Kind::kPublication, std::ranges::find(table->publications, object.part,
+                                                                &PublicationMember::oid)
+                                                  ->publication});
     case Kind::kTrigger:
       return "trigger " +
              std::ranges::find(table->triggers, object.part, &TriggerDescriptor::oid)->name +

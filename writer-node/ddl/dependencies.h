@@ -19,6 +19,7 @@ struct Object {
     kSchema,
     kRoutine,
     kExtension,
+    kPublication,
     // Parts of the relation `oid`.
     kColumn,
     kDefault,
@@ -26,6 +27,7 @@ struct Object {
     kConstraint,
     kTrigger,
     kPolicy,
+    kPublicationMember,
     // A part of the type `oid`.
     kDomainCheck,
   };

@@ -6,6 +6,7 @@
 #include "writer-node/ddl/alter_column.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/executor/deferred.h"
 
@@ -126,6 +127,9 @@ SqlResult<bool> RemoveParts(const Context& c, TableDescriptor* table,
     } else if (part.kind == Kind::kPolicy) {
       std::erase_if(table->policies,
                     [&](const catalog::PolicyDescriptor& p) { return p.oid == part.part; });
+    } else if (part.kind == Kind::kPublicationMember) {
+      std::erase_if(table->publications,
+                    [&](const PublicationMember& m) { return m.oid == part.part; });
     } else if (part.kind == Kind::kIndex) {
       std::erase_if(table->secondary, [&](const IndexDescriptor& i) { return i.oid == part.part; });
     } else {
@@ -153,6 +157,7 @@ SqlStatus RemoveSchema(Context& c, const SchemaDescriptor& schema) {
     return entry.schema == schema.oid;
   };
   if (std::erase_if(database.default_acls, in_schema) > 0) SQL_RETURN_IF_ERROR(c.Put(&database));
+  SQL_RETURN_IF_ERROR(UnpublishSchema(c, schema.oid));
   return c.Translate(c.store().Remove(schema));
 }
 
@@ -196,6 +201,10 @@ SqlStatus DropObjects(Context& c, const std::vector<Object>& objects, bool casca
   std::vector<Object> wholes;
   for (const Doomed& doomed : plan.order()) {
     const Object& object = doomed.object;
+    if (object.kind == Kind::kPublication) {
+      SQL_RETURN_IF_ERROR(RemovePublication(c, object.oid));
+      continue;
+    }
     const bool part = object.kind >= Kind::kColumn && object.kind != Kind::kDomainCheck;
     (part ? parts[object.oid] : wholes).push_back(object);
   }

@@ -231,6 +231,9 @@ bool RewriteExpressions(TableDescriptor* table, const std::function<void(Referen
   for (ConstraintDescriptor& constraint : table->constraints) {
     changed |= RewriteText(&constraint.check_sql, visit);
   }
+  for (catalog::PublicationMember& member : table->publications) {
+    changed |= RewriteText(&member.filter_sql, visit);
+  }
   // The names `old` and `new` themselves are no columns.
   const auto visit_condition = [&](Reference* r) {
     if (r->kind != Reference::Kind::kColumn || (r->name != "old" && r->name != "new")) visit(r);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "writer-node/ddl/code.h"
+#include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/sequences.h"
 #include "writer-node/ddl/tables.h"
@@ -64,6 +65,7 @@ SqlStatus Truncate(Context& c, const parser::TruncateStmt& statement) {
     SQL_RETURN_IF_ERROR(EmptyTable(c, table->id));
     if (statement.restart_identity) SQL_RETURN_IF_ERROR(RestartOwnedSequences(c, table->id));
   }
+  SQL_RETURN_IF_ERROR(PublishTruncate(c, tables, statement.cascade, statement.restart_identity));
   for (const TablePtr& table : tables)
     SQL_RETURN_IF_ERROR(FireTruncateTriggers(c, table->id, /*before=*/false));
   return {};

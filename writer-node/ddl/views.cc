@@ -4,6 +4,7 @@
 
 #include "common/sql/collation.h"
 #include "writer-node/binder/bind_ddl.h"
+#include "writer-node/catalog/table_feed.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/indexes.h"
@@ -86,11 +87,15 @@ SqlStatus CheckReplacement(const TableDescriptor& old, const std::vector<QueryCo
 SqlResult<uint64_t> LoadQuery(Context& c, const TableDescriptor& table,
                               const parser::Statement& query, std::string_view text) {
   RowLoader loader(c, table);
+  const auto feed = catalog::TableFeed::Of(c.catalog(), table);
+  catalog::ChangeRecorder recorder(c.txn());
   uint64_t rows = 0;
   SQL_RETURN_IF_ERROR(c.host().RunQuery(query, text, table.owner, [&](const sql::Row& row) {
     ++rows;
+    if (feed != nullptr) SQL_RETURN_IF_ERROR(c.Translate(recorder.Add(*feed, {}, row)));
     return loader.Add(row);
   }));
+  SQL_RETURN_IF_ERROR(c.Translate(recorder.Flush()));
   SQL_RETURN_IF_ERROR(loader.Finish());
   return rows;
 }
@@ -183,6 +188,9 @@ SqlStatus CreateTableAs(Context& c, const parser::CreateTableAsStmt& statement, 
   AddRowId(&table);
   table.view = std::move(bound.definition);
   table.view.populated = statement.with_data || !statement.materialized;
+  if (table.oid == 0) {
+    SQL_ASSIGN_OR_RETURN(table.oid, c.Translate(c.store().NewOid()));  // for the change feed
+  }
   // The query runs first: the new name may hide one that it reads.
   if (statement.with_data) {
     SQL_ASSIGN_OR_RETURN(const uint64_t rows,

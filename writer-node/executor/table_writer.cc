@@ -6,6 +6,7 @@
 #include "writer-node/executor/constraint_errors.h"
 #include "writer-node/executor/exclusion_check.h"
 #include "writer-node/executor/foreign_key.h"
+#include "writer-node/executor/published_changes.h"
 
 namespace borealis::executor {
 namespace {
@@ -250,9 +251,33 @@ bool TableWriter::Step::TakesKey() const {
          });
 }
 
+std::unique_ptr<PublishedChanges> TableWriter::StartPublishing(bool may_pass_keys) const {
+  if (rules_.feed == nullptr) return nullptr;
+  return std::make_unique<PublishedChanges>(state_, *rules_.feed, may_pass_keys);
+}
+
+SqlStatus TableWriter::NoteKeys(const RowChange& change, const Step& step,
+                                PublishedChanges* published) {
+  std::vector<ByteView> given_up, taken;
+  if (step.old_key != step.new_key) {
+    if (!step.old_key.empty()) given_up.push_back(step.old_key);
+    if (!step.new_key.empty()) taken.push_back(step.new_key);
+  }
+  for (const EntryChange& entry : step.entries) {
+    if (!entry.moves()) continue;
+    if (entry.before && entry.before->exclusive) given_up.push_back(entry.before->key);
+    if (entry.after && entry.after->exclusive) taken.push_back(entry.after->key);
+  }
+  return published->NoteKeys(change, step.old_key, given_up, taken);
+}
+
 SqlStatus TableWriter::Apply(std::span<const RowChange> changes, bool known_free) {
-  SQL_ASSIGN_OR_RETURN(std::vector<Step> steps, PrepareAll(changes, /*remove_old_keys=*/true));
-  return WriteAll(changes, std::move(steps), known_free);
+  const auto has_old_row = [](const RowChange& change) { return !change.before.empty(); };
+  const auto published =
+      StartPublishing(changes.size() > 1 && std::ranges::any_of(changes, has_old_row));
+  SQL_ASSIGN_OR_RETURN(std::vector<Step> steps,
+                       PrepareAll(changes, /*remove_old_keys=*/true, published.get()));
+  return WriteAll(changes, std::move(steps), known_free, published.get());
 }
 
 // A batch that takes a unique key waits until all batches have given up their old keys.
@@ -261,43 +286,51 @@ SqlStatus TableWriter::ApplyAll(const ChangeList& changes) {
     return changes.ForEachBatch([this](std::span<const RowChange> batch) { return Apply(batch); });
   }
   ChangeList waiting(state_);
+  const auto published = StartPublishing(/*may_pass_keys=*/true);
   SQL_RETURN_IF_ERROR(changes.ForEachBatch([&](std::span<const RowChange> batch) -> SqlStatus {
-    SQL_ASSIGN_OR_RETURN(std::vector<Step> steps, PrepareAll(batch, /*remove_old_keys=*/true));
+    SQL_ASSIGN_OR_RETURN(std::vector<Step> steps,
+                         PrepareAll(batch, /*remove_old_keys=*/true, published.get()));
     if (std::ranges::none_of(steps, &Step::TakesKey)) {
-      return WriteAll(batch, std::move(steps), /*known_free=*/true);
+      return WriteAll(batch, std::move(steps), /*known_free=*/true, published.get());
     }
     for (const RowChange& change : batch) SQL_RETURN_IF_ERROR(waiting.Append(change));
     return {};
   }));
-  return waiting.ForEachBatch([this](std::span<const RowChange> batch) -> SqlStatus {
-    SQL_ASSIGN_OR_RETURN(std::vector<Step> steps, PrepareAll(batch, /*remove_old_keys=*/false));
-    return WriteAll(batch, std::move(steps), /*known_free=*/false);
+  return waiting.ForEachBatch([&](std::span<const RowChange> batch) -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(std::vector<Step> steps,
+                         PrepareAll(batch, /*remove_old_keys=*/false, published.get()));
+    return WriteAll(batch, std::move(steps), /*known_free=*/false, published.get());
   });
 }
 
 SqlResult<std::vector<TableWriter::Step>> TableWriter::PrepareAll(
-    std::span<const RowChange> changes, bool remove_old_keys) {
+    std::span<const RowChange> changes, bool remove_old_keys, PublishedChanges* published) {
   std::vector<Step> steps;
   steps.reserve(changes.size());
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_ASSIGN_OR_RETURN(Step step, Prepare(changes[current_]));
     if (remove_old_keys) SQL_RETURN_IF_ERROR(RemoveOldKeys(step));
+    if (remove_old_keys && published != nullptr && published->tracks_keys()) {
+      SQL_RETURN_IF_ERROR(NoteKeys(changes[current_], step, published));
+    }
     steps.push_back(std::move(step));
   }
   return steps;
 }
 
 SqlStatus TableWriter::WriteAll(std::span<const RowChange> changes, std::vector<Step> steps,
-                                bool known_free) {
+                                bool known_free, PublishedChanges* published) {
   if (!known_free) SQL_RETURN_IF_ERROR(RequireFree(changes, steps));
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_RETURN_IF_ERROR(WriteNewKeys(changes[current_], &steps[current_]));
     SQL_RETURN_IF_ERROR(NoteReferences(changes[current_]));
     SQL_RETURN_IF_ERROR(NoteLostKeys(changes[current_]));
+    if (published == nullptr) continue;
+    SQL_RETURN_IF_ERROR(published->Record(changes[current_], steps[current_].old_key));
   }
-  return {};
+  return published != nullptr ? published->Flush() : SqlStatus();
 }
 
 }  // namespace borealis::executor

@@ -7,6 +7,7 @@
 // save it.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -15,6 +16,8 @@
 #include "writer-node/executor/statement_changes.h"
 
 namespace borealis::executor {
+
+class PublishedChanges;
 
 // The key under which a unique index holds a row.
 struct UniqueKey {
@@ -69,8 +72,13 @@ class TableWriter {
   // Adds the entries of an inverted index that go and that come.
   SqlStatus PrepareTerms(size_t index, const RowChange& change, Step* step);
   SqlResult<Step> Prepare(const RowChange& change);
-  SqlResult<std::vector<Step>> PrepareAll(std::span<const RowChange> changes, bool remove_old_keys);
-  SqlStatus WriteAll(std::span<const RowChange> changes, std::vector<Step> steps, bool known_free);
+  // `published` is null unless the table is.
+  SqlResult<std::vector<Step>> PrepareAll(std::span<const RowChange> changes, bool remove_old_keys,
+                                          PublishedChanges* published);
+  SqlStatus WriteAll(std::span<const RowChange> changes, std::vector<Step> steps, bool known_free,
+                     PublishedChanges* published);
+  std::unique_ptr<PublishedChanges> StartPublishing(bool may_pass_keys) const;
+  static SqlStatus NoteKeys(const RowChange& change, const Step& step, PublishedChanges* published);
   SqlStatus RemoveOldKeys(const Step& step);
   SqlStatus RequireFree(std::span<const RowChange> changes, const std::vector<Step>& steps);
   SqlStatus WriteNewKeys(const RowChange& change, Step* step);

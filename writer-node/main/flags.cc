@@ -102,6 +102,19 @@ std::string CheckedTempDirectory(const std::string& path) {
   return "";
 }
 
+struct SlotFlags {
+  config::Param<int64_t> count, keep_size;
+};
+
+SlotFlags RegisterSlotFlags(config::Registry& registry) {
+  const replication::SlotOptions defaults;
+  return {registry.Int(Named("max-replication-slots", "Replication slots of the whole cluster."),
+                       static_cast<int64_t>(defaults.slots_max), 0, 1000),
+          registry.Size(Named("max-slot-wal-keep-size",
+                              "A replication slot that falls further behind than this is lost."),
+                        static_cast<int64_t>(defaults.keep_bytes_max), 1 << 20, int64_t{1} << 40)};
+}
+
 struct InitialFlags {
   config::Param<std::string> database, owner, password_file;
 };
@@ -191,6 +204,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                             "the file changes."),
                       "");
   const InitialFlags initial = RegisterInitialFlags(registry);
+  const SlotFlags slots = RegisterSlotFlags(registry);
   auto temp = registry.String(
       Named("temp-dir", "Directory for rows that exceed work_mem, and for large transactions."),
       kDefaultTempDirectory);
@@ -242,6 +256,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   Result<ClusterId> id = ClusterId::Parse(*cluster);
   if (!id.ok()) Refuse("--cluster-id: " + id.status().message());
   flags.storage.cluster = *id;
+  flags.slots = {*id, static_cast<uint64_t>(*slots.keep_size), static_cast<size_t>(*slots.count)};
   flags.storage.rank = static_cast<uint64_t>(*rank);
   flags.storage.zone = *zone;
   AddMembers(member_flags, &flags.storage);

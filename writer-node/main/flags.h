@@ -8,6 +8,7 @@
 #include "common/env/file.h"
 #include "common/tls/program.h"
 #include "common/tuning/parameters.h"
+#include "writer-node/replication/slots.h"
 #include "writer-node/storage_client/storage_client.h"
 #include "writer-node/txn/txn.h"
 
@@ -32,6 +33,7 @@ struct Flags {
   std::string temp_directory;
   uint64_t memory_limit = 0;  // 0: from the cgroup or the machine
   size_t connections_max = 1000;
+  replication::SlotOptions slots;
   env::Duration drain_timeout{};
   bool chaos_enabled = false;
   std::string log_level;

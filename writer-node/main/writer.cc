@@ -39,6 +39,7 @@ session::SessionOptions MakeSessionOptions(const Flags& flags) {
   options.writer_name = flags.storage.writer_name;
   options.software_version = kSoftwareVersion;
   options.connections_max = flags.connections_max;
+  options.slots = flags.slots;
   options.tls = flags.tls.clients;
   options.tls_required = flags.client_tls_required;
   return options;
@@ -109,6 +110,7 @@ void Writer::Boot() {
                                {"listen", listener_->address()},
                                {"version", storage_.local_version()}});
       fibers_.Spawn("sweeper", [this] { sweeper_.Run(); });
+      fibers_.Spawn("replication", [this] { sessions_.replication().Run(); });
       fibers_.Spawn("analyzer", [this] { analyzer_.Run(); });
       fibers_.Spawn("index-builds", [this] { session::FinishAbandonedBuilds(sessions_); },
                     {.stack_bytes = size_t{8} << 20});

@@ -71,6 +71,7 @@ enum class TargetKind : uint8_t {
   kAggregate,
   kTrigger,
   kPolicy,
+  kPublication,
 };
 
 // The argument types that select one of the routines of a name. Without them it must be the only

@@ -73,6 +73,7 @@ enum class StatementKind : uint8_t {
   kPolicy,
   kAlterTablePart,
   kExtension,
+  kPublication,
   kSetSchema,
   kReindex,
   kSetConstraints,

@@ -112,6 +112,7 @@ TargetKind ToTargetKind(::ObjectType type, std::string_view command) {
       {OBJECT_ROUTINE, TargetKind::kRoutine},
       {OBJECT_AGGREGATE, TargetKind::kAggregate},
       {OBJECT_TRIGGER, TargetKind::kTrigger},
+      {OBJECT_PUBLICATION, TargetKind::kPublication},
       {OBJECT_POLICY, TargetKind::kPolicy}};
   for (const auto& [theirs, ours] : kKinds) {
     if (theirs == type) return ours;

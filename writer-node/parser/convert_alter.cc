@@ -235,7 +235,7 @@ AlterCommand Converter::ConvertAlterCommand(const ::AlterTableCmd* node) {
     case AT_ReplicaIdentity:
       out.action = AlterAction::kReplicaIdentity;
       out.number = static_cast<unsigned char>(As<::ReplicaIdentityStmt>(node->def)->identity_type);
-      if (out.number == 'i') Unsupported("REPLICA IDENTITY USING INDEX");
+      out.name = Text(As<::ReplicaIdentityStmt>(node->def)->name);
       break;
     default:
       Unsupported(UnsupportedCommandName(node->subtype));

@@ -4,6 +4,7 @@
 
 #include "writer-node/parser/convert_code.h"
 #include "writer-node/parser/convert_expr.h"
+#include "writer-node/parser/convert_publication.h"
 
 namespace borealis::parser {
 namespace {
@@ -324,6 +325,7 @@ StatementPtr Converter::Convert(const ::Node* node) {
   }
   if (StatementPtr dml = ConvertDml(node)) return dml;
   if (StatementPtr code = ConvertCodeStatement(*this, node)) return code;
+  if (StatementPtr publication = ConvertPublicationStatement(*this, node)) return publication;
   if (StatementPtr ddl = ConvertDdl(node)) return ddl;
   return ConvertUtility(node);
 }

@@ -129,8 +129,6 @@ constexpr Name kNames[] = {
     {T_CreateUserMappingStmt, "CREATE USER MAPPING"},
     {T_ImportForeignSchemaStmt, "IMPORT FOREIGN SCHEMA"},
 
-    {T_CreatePublicationStmt, "CREATE PUBLICATION"},
-    {T_AlterPublicationStmt, "ALTER PUBLICATION"},
     {T_CreateSubscriptionStmt, "CREATE SUBSCRIPTION"},
     {T_AlterSubscriptionStmt, "ALTER SUBSCRIPTION"},
     {T_DropSubscriptionStmt, "DROP SUBSCRIPTION"},

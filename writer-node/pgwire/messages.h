@@ -179,6 +179,7 @@ class Encoder {
   void RowDescription(const std::vector<FieldDescription>& fields);
   void CopyInResponse(Format format, size_t columns) { CopyResponse('G', format, columns); }
   void CopyOutResponse(Format format, size_t columns) { CopyResponse('H', format, columns); }
+  void CopyBothResponse() { CopyResponse('W', Format::kText, 0); }
   void CopyData(ByteView data);
   void CopyDone() { Empty('c'); }
 

@@ -29,19 +29,22 @@ Bytes PackOne(const T& record) {
 
 ClusterView::ClusterView(SessionManager* sessions, storage_client::Peers* peers)
     : sessions_(sessions), peers_(peers) {
-  handlers_ = {{Topic::kPidSlot, [this](ByteView) { return PackOne(PeerNumber{pid_slot_}); }},
-               {Topic::kSessions, [this](ByteView question) { return AnswerSessions(question); }},
-               {Topic::kSignal, [this](ByteView question) { return AnswerSignal(question); }},
-               {Topic::kStatements, [this](ByteView) { return PackRecords(statements_.Rows()); }},
-               {Topic::kResetStatements,
-                [this](ByteView question) {
-                  if (const auto filter = UnpackQuestion<StatementFilter>(question)) {
-                    statements_.Reset(*filter);
-                  }
-                  return Bytes();
-                }},
-               {Topic::kExportedSnapshot, [this](ByteView id) { return AnswerSnapshot(id); }},
-               {Topic::kIndexBuilds, [this](ByteView) { return PackRecords(index_builds_); }}};
+  handlers_ = {
+      {Topic::kPidSlot, [this](ByteView) { return PackOne(PeerNumber{pid_slot_}); }},
+      {Topic::kSessions, [this](ByteView question) { return AnswerSessions(question); }},
+      {Topic::kSignal, [this](ByteView question) { return AnswerSignal(question); }},
+      {Topic::kStatements, [this](ByteView) { return PackRecords(statements_.Rows()); }},
+      {Topic::kResetStatements,
+       [this](ByteView question) {
+         if (const auto filter = UnpackQuestion<StatementFilter>(question)) {
+           statements_.Reset(*filter);
+         }
+         return Bytes();
+       }},
+      {Topic::kExportedSnapshot, [this](ByteView id) { return AnswerSnapshot(id); }},
+      {Topic::kSlotUsers,
+       [this](ByteView) { return PackRecords(sessions_->replication().slots().LocalUsers()); }},
+      {Topic::kIndexBuilds, [this](ByteView) { return PackRecords(index_builds_); }}};
   if (peers_ == nullptr) return;
   for (const auto& [topic, handler] : handlers_) peers_->Handle(topic, handler);
 }
@@ -146,6 +149,10 @@ void ClusterView::HoldSnapshotBriefly(std::unique_ptr<txn::Txn> holder) {
 Bytes ClusterView::AnswerSnapshot(ByteView id) const {
   const auto found = snapshots_.find(id);
   return found == snapshots_.end() ? Bytes() : PackOne(found->second);
+}
+
+Result<std::vector<catalog::SlotUserRow>> ClusterView::SlotUsers() {
+  return Collect<catalog::SlotUserRow>(Topic::kSlotUsers, {});
 }
 
 Result<std::vector<catalog::IndexBuildRow>> ClusterView::IndexBuilds() {

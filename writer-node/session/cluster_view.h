@@ -39,8 +39,9 @@ struct ExportedSnapshot {
   catalog::Oid database = 0;
   bool serializable = false;
   bool read_only = false;
+  bool of_slot = false;  // exported by CREATE_REPLICATION_SLOT
   static auto Fields(auto& r) {
-    return std::tie(r.version, r.database, r.serializable, r.read_only);
+    return std::tie(r.version, r.database, r.serializable, r.read_only, r.of_slot);
   }
 };
 
@@ -69,6 +70,7 @@ class ClusterView {
   Status ResetStatements(const StatementFilter& filter);
   Result<std::optional<ExportedSnapshot>> FindSnapshot(const std::string& id);
   Result<std::vector<catalog::IndexBuildRow>> IndexBuilds();
+  Result<std::vector<catalog::SlotUserRow>> SlotUsers();
 
   // ---- this writer's part of the above
   StatementStatistics& local_statements() { return statements_; }

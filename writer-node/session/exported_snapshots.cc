@@ -95,7 +95,7 @@ sql::SqlStatus Session::ImportSnapshot(const std::string& id) {
   if (snapshot->database != database_oid_) {
     return {"0A000", "cannot import a snapshot from a different database"};
   }
-  SQL_RETURN_IF_BASE_ERROR(txn->UseSnapshot(Version(snapshot->version)));
+  SQL_RETURN_IF_BASE_ERROR(txn->UseSnapshot(Version(snapshot->version), snapshot->of_slot));
   block_.set_has_queried();
   return {};
 }

@@ -144,6 +144,8 @@ void Session::ConnectClusterViews() {
   ClusterView* cluster = &manager_->cluster();
   virtual_tables_.activity = [cluster] { return AsSqlResult(cluster->Sessions()); };
   virtual_tables_.statements = [cluster] { return AsSqlResult(cluster->Statements()); };
+  virtual_tables_.slots = [this] { return manager_->replication().slots().Rows(); };
+  virtual_tables_.slot_users = [cluster] { return AsSqlResult(cluster->SlotUsers()); };
   virtual_tables_.index_builds = [cluster] { return AsSqlResult(cluster->IndexBuilds()); };
 }
 

@@ -80,6 +80,7 @@ struct Portal {
 };
 
 class CodeSession;
+class ReplicationSession;
 class PooledSession;
 
 class Session final : public sql::SessionContext,
@@ -107,6 +108,8 @@ class Session final : public sql::SessionContext,
   int32_t pid() const { return pid_; }
   catalog::ActivityRow Activity();
   catalog::Oid login_role() const { return role_oid_; }
+  // Returns whether it is a replication connection, or holds a slot.
+  bool HoldsReplicationState() const;
   // Returns the beginning of its last statement that changed or locked rows.
   const std::string& last_change() const { return last_change_; }
 
@@ -116,6 +119,7 @@ class Session final : public sql::SessionContext,
   using SqlResult = sql::SqlResult<T>;
 
   friend class CodeSession;
+  friend class ReplicationSession;
   friend class PooledSession;
   friend class SessionState;
   class CommitHooks;  // session.cc
@@ -189,6 +193,10 @@ class Session final : public sql::SessionContext,
   // Sends those that wait, if the session is between transactions.
   void DeliverNotifications(bool catch_up);
   SqlStatus TerminationReason() const;
+
+  // ---- replication/replication_session.cc
+  ReplicationSession& replication();
+  sql::ReplicationAccess* Replication() override;
 
   // ---- exported_snapshots.cc
   SqlResult<std::string> ExportSnapshot() override;
@@ -446,6 +454,7 @@ class Session final : public sql::SessionContext,
   bool unicode_ = false;
   std::string default_role_ = "none";  // of RESET ROLE
   bool slot_taken_ = false;
+  bool replication_connection_ = false;  // it also accepts the commands of a WAL sender
 
   binder::SnapshotLookup lookup_{this, [this] { return LookupCatalog(); }};
   Settings settings_;
@@ -457,7 +466,8 @@ class Session final : public sql::SessionContext,
   std::map<uint32_t, int64_t> sequence_values_;  // currval
   std::optional<uint32_t> last_sequence_;
   SequenceCache sequence_cache_{services_.catalog, &services_.loop->clock()};
-  Notifications* notifications_ = nullptr;  // owned by block_; null until it is needed
+  ReplicationSession* replication_ = nullptr;  // owned by block_; null until it is needed
+  Notifications* notifications_ = nullptr;     // owned by block_; null until it is needed
 
   // What ScopeFor() returned last, and for which catalog and search_path.
   PlanScope scope_;

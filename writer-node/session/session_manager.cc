@@ -48,6 +48,8 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
       plans_(options_.plans_max),
       cluster_(std::make_unique<ClusterView>(this, services_.peers)),
       notifications_(std::make_unique<NotificationHub>(services_.txns->storage())),
+      replication_(services_.catalog, services_.random, &metrics, services_.logger, options_.slots,
+                   [this] { return cluster_->SlotUsers(); }),
       mock_secret_(services.random->FillBytes(kMockSecretBytes)),
       registry_(metrics),
       fibers_(*services.loop),

@@ -20,6 +20,7 @@
 #include "common/tls/credentials.h"
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/replication/hub.h"
 #include "writer-node/session/plan_cache.h"
 #include "writer-node/session/server_defaults.h"
 #include "writer-node/txn/txn.h"
@@ -44,6 +45,7 @@ struct SessionOptions {
   std::shared_ptr<const tls::Credentials> tls =
       {};                     // for clients; null: SSLRequest is answered 'N'
   bool tls_required = false;  // logins over plain connections are refused
+  replication::SlotOptions slots = {};
 };
 
 // Counters and histograms of sessions; borealis_session_*.
@@ -131,6 +133,8 @@ class SessionManager {
   ClusterView& cluster() { return *cluster_; }
   ConflictLog& conflicts() { return *conflicts_; }
   NotificationHub& notifications() { return *notifications_; }
+  replication::Hub& replication() { return replication_; }
+  const replication::Hub& replication() const { return replication_; }
   const Bytes& mock_secret() const { return mock_secret_; }
 
  private:
@@ -146,6 +150,7 @@ class SessionManager {
   PlanCache plans_;
   const std::unique_ptr<ClusterView> cluster_;
   const std::unique_ptr<NotificationHub> notifications_;
+  replication::Hub replication_;
   Bytes mock_secret_;
   obs::Registry& registry_;
   uint64_t sessions_gauge_ = 0;

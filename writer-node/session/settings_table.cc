@@ -237,7 +237,27 @@ void AddFixed(std::vector<SettingDefinition>* all) {
        fixed("shared_preload_libraries", "", "Libraries cannot be loaded."),
        fixed("superuser_reserved_connections", "3", "Shows the slots reserved for superusers."),
        fixed("track_activity_query_size", "1kB", "Shows how much of a query is kept."),
-       fixed("wal_level", "replica", "Shows the level of information written to the log.")});
+       fixed("wal_level", "logical", "Logical replication is always available.")});
+}
+
+void AddReplicationSettings(std::vector<SettingDefinition>* all) {
+  all->insert(
+      all->end(),
+      {Internal(Number(kMaxSlots, "max_replication_slots", "64", 0, 1000,
+                       "Shows the most replication slots that the cluster can have.")),
+       Internal(Number(kMaxSlotKeepSize, "max_slot_wal_keep_size", "4194304", 0, kIntMax,
+                       "Shows how far a slot may fall behind before it is lost.",
+                       SettingUnit::kKilobytes)),
+       Milliseconds(kWalSenderTimeout, "wal_sender_timeout", "60000",
+                    "Ends a replication connection whose subscriber is silent for so long."),
+       ForSuperusers(
+           Number(kFaultSkipChange, "borealis.fault_skip_change", "0", 0, kIntMax,
+                  "For tests: this session's streams leave out the change with that number.")),
+       Internal(
+           Text(kOther, "data_directory_mode", "0700", "Shows the mode of the data directory.")),
+       Internal(
+           Text(kOther, "max_wal_senders", "1000", "Senders count against max_connections only.")),
+       Internal(Text(kOther, "wal_segment_size", "16MB", "Shown for replication clients."))});
 }
 
 // These steer PostgreSQL's planner, and so change no answer.
@@ -372,8 +392,8 @@ bool NameLess(std::string_view a, std::string_view b) {
 const std::vector<SettingDefinition>& SettingDefinitions() {
   static const std::vector<SettingDefinition>* const definitions = [] {
     auto* all = new std::vector<SettingDefinition>;
-    for (const auto add : {AddOwn, AddFormats, AddOnlyDefault, AddFixed, AddPlannerSettings,
-                           AddMonitoringSettings, AddWithoutEffect}) {
+    for (const auto add : {AddOwn, AddFormats, AddOnlyDefault, AddFixed, AddReplicationSettings,
+                           AddPlannerSettings, AddMonitoringSettings, AddWithoutEffect}) {
       add(all);
     }
     std::sort(all->begin(), all->end(),

@@ -3,6 +3,7 @@
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/long_text.h"
 #include "writer-node/session/pooling/pooled_session.h"
+#include "writer-node/session/replication/replication_session.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -24,6 +25,7 @@ void Session::SimpleQuery(std::string_view borrowed) {
   // COPY reads on, which ends the life of the message that the view points into.
   const SharedText text(*converted);
   NoteQuery(text);
+  if (replication_connection_ && replication().RunCommand(text)) return;
   several_statements_ = false;
   Portal cached;
   cached.query = manager_->plans().Find(text, {}, ScopeFor(*LatestCatalog()));

@@ -49,8 +49,9 @@ sql::SqlResult<NamedValues> RequestedSettings(const pgwire::StartupPacket& packe
     if (name == "options") {
       SQL_RETURN_IF_ERROR(ParseOptions(value, &options));
     } else if (name == "replication") {
-      if (ParseSettingBool(value).value_or(true)) {
-        return sql::SqlStatus("0A000", "replication connections are not supported");
+      if (value != "database" && ParseSettingBool(value).value_or(true)) {
+        return sql::FeatureNotSupported("physical replication")
+            .WithHint("Connect with replication=database for logical replication.");
       }
     } else if (name != "user" && name != "database") {
       named.push_back({name, value});
@@ -126,6 +127,9 @@ void Session::ApplyServerSettings() {
   settings_.SetInternal(SettingId::kWriter, options.writer_name);
   settings_.SetInternal(SettingId::kSsl, options.tls != nullptr ? "on" : "off");
   settings_.SetInternal(SettingId::kMaxConnections, std::to_string(options.connections_max));
+  settings_.SetInternal(SettingId::kMaxSlots, std::to_string(options.slots.slots_max));
+  settings_.SetInternal(SettingId::kMaxSlotKeepSize,
+                        std::to_string(options.slots.keep_bytes_max >> 10));
   settings_.SetInternal(SettingId::kSessionAuthorization, user_, role_oid_);
 }
 
@@ -133,6 +137,12 @@ sql::SqlStatus Session::ApplyFirstSettings(const catalog::CatalogSnapshot& snaps
                                            const catalog::RoleDescriptor& role,
                                            const pgwire::StartupPacket& packet) {
   ApplyServerSettings();
+  for (const auto& [name, value] : packet.parameters) {
+    replication_connection_ |= name == "replication" && value == "database";
+  }
+  if (replication_connection_ && !role.superuser && !role.replication) {
+    return {"42501", "must be superuser or replication role to start walsender"};
+  }
   const auto apply = [this](const catalog::NamedValue& setting) {
     if (FoldSettingText(setting.name) != "role")
       return settings_.SetAtStartup(setting.name, setting.value);

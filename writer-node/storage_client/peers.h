@@ -23,6 +23,7 @@ enum class PeerTopic : uint8_t {
   kResetStatements = 5,
   kExportedSnapshot = 6,
   kIndexBuilds = 7,
+  kSlotUsers = 8,
   kLocks = 16,
   kConflicts = 17,
 };

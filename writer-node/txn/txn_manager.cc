@@ -139,7 +139,8 @@ Version TxnManager::ReadFloor(env::MonotonicTime now) {
   for (auto& [txn, active] : active_) {
     if (!txn->has_snapshot_) continue;
     if (!active.met_at) active.met_at = now;
-    const bool old = !txn->snapshot_ageless_ && limits_.age_max.count() > 0 && now - *active.met_at >= limits_.age_max;
+    const bool old = !txn->snapshot_ageless_ && limits_.age_max.count() > 0 &&
+                     now - *active.met_at >= limits_.age_max;
     const bool behind =
         limits_.versions_max > 0 && active.snapshot.value() + limits_.versions_max < local;
     // Its reads fail from here on, so the versions that only it needs may go. A commit that reads

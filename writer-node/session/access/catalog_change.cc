@@ -194,6 +194,11 @@ SqlResult<CatalogObject> CatalogChange::FindObject(parser::TargetKind kind,
       if (name.back() == "plpgsql")
         return sql::FeatureNotSupported("changing the extension plpgsql");
       return SqlStatus("42704", "extension " + InQuotes(name.back()) + " does not exist");
+    case TargetKind::kPublication:
+      if (const auto publication = snapshot_->FindPublication(name.back())) {
+        return CatalogObject{*publication};
+      }
+      return SqlStatus("42704", "publication " + InQuotes(name.back()) + " does not exist");
     case TargetKind::kRole:
       break;
   }

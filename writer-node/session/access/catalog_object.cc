@@ -24,8 +24,9 @@ std::string_view CatalogObject::kind_name() const {
   if (const auto* table = std::get_if<catalog::TableDescriptor>(&descriptor)) {
     return catalog::RelationKindName(table->kind);
   }
-  constexpr std::string_view kNames[] = {"",          "sequence", "schema",   "type",
-                                         "collation", "database", "function", "extension"};
+  constexpr std::string_view kNames[] = {"",         "sequence",  "schema",
+                                         "type",     "collation", "database",
+                                         "function", "extension", "publication"};
   const auto* routine = std::get_if<catalog::RoutineDescriptor>(&descriptor);
   if (routine != nullptr && routine->kind == catalog::RoutineKind::kProcedure) return "procedure";
   return kNames[descriptor.index()];
@@ -37,7 +38,7 @@ catalog::AclKind CatalogObject::acl_kind() const {
   if (table != nullptr && table->kind == catalog::RelationKind::kComposite) return AclKind::kType;
   constexpr AclKind kKinds[] = {AclKind::kRelation, AclKind::kSequence, AclKind::kSchema,
                                 AclKind::kType,     AclKind::kType,     AclKind::kDatabase,
-                                AclKind::kFunction, AclKind::kType};
+                                AclKind::kFunction, AclKind::kType,     AclKind::kType};
   return kKinds[descriptor.index()];
 }
 
@@ -73,6 +74,8 @@ sql::SqlStatus ForEachCatalogObject(const catalog::CatalogSnapshot& snapshot,
   for (const auto& [oid, collation] : snapshot.collations()) SQL_RETURN_IF_ERROR(copy(*collation));
   for (const auto& [oid, routine] : snapshot.routines()) SQL_RETURN_IF_ERROR(copy(*routine));
   for (const auto& [oid, extension] : snapshot.extensions()) SQL_RETURN_IF_ERROR(copy(*extension));
+  for (const auto& [oid, publication] : snapshot.publications())
+    SQL_RETURN_IF_ERROR(copy(*publication));
   for (const auto& [id, sequence] : snapshot.sequences()) SQL_RETURN_IF_ERROR(copy(*sequence));
   for (const auto& [id, table] : snapshot.tables()) SQL_RETURN_IF_ERROR(copy(*table));
   return {};

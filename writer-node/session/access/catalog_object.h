@@ -15,7 +15,8 @@ namespace borealis::session {
 struct CatalogObject {
   std::variant<catalog::TableDescriptor, catalog::SequenceDescriptor, catalog::SchemaDescriptor,
                catalog::TypeDescriptor, catalog::CollationDescriptor, catalog::DatabaseDescriptor,
-               catalog::RoutineDescriptor, catalog::ExtensionDescriptor>
+               catalog::RoutineDescriptor, catalog::ExtensionDescriptor,
+               catalog::PublicationDescriptor>
       descriptor;
 
   // Returns null for an object of another kind.

@@ -40,6 +40,15 @@ SqlStatus CheckMayGiveAway(CatalogChange& change, CatalogObject& object, Oid own
     if (change.HasAttribute(&catalog::RoleDescriptor::create_db)) return {};
     return {"42501", "permission denied to change owner of database"};
   }
+  if (const auto* publication = object.As<catalog::PublicationDescriptor>();
+      publication != nullptr && (publication->all_tables || !publication->schemas.empty()) &&
+      !access.superuser() && !catalog::RoleAccess(*change.snapshot(), owner).superuser()) {
+    return SqlStatus("42501", "permission denied to change owner of publication " +
+                                  InQuotes(publication->name))
+        .WithHint(std::string("The owner of a ") +
+                  (publication->all_tables ? "FOR ALL TABLES" : "FOR TABLES IN SCHEMA") +
+                  " publication must be a superuser.");
+  }
   if (access.unrestricted()) return {};
   SQL_RETURN_IF_ERROR(access.RequireMemberOf(owner));
   if (object.schema() == 0) return access.RequireOnDatabase(catalog::kCreatePrivilege);

@@ -63,6 +63,7 @@ std::string_view AccessStatementTag(const parser::Statement& statement) {
     if (target == parser::TargetKind::kProcedure) return "ALTER PROCEDURE";
     if (target == parser::TargetKind::kRoutine) return "ALTER ROUTINE";
     if (target == parser::TargetKind::kAggregate) return "ALTER AGGREGATE";
+    if (target == parser::TargetKind::kPublication) return "ALTER PUBLICATION";
     if (target == parser::TargetKind::kCollation) return "ALTER COLLATION";
   }
   return found->tag;

@@ -240,6 +240,7 @@ std::string_view SessionState::Pin(bool committing) {
   if (session_.notifications_ != nullptr && session_.notifications_->listens()) {
     return "LISTEN channels";
   }
+  if (session_.HoldsReplicationState()) return "a replication slot";
   if (HasTemporaryObjects(committing)) return "temporary objects";
   for (const auto& [name, portal] : session_.portals_) {
     if (portal.hold && (portal.committed || committing)) return "cursors WITH HOLD";
