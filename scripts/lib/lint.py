@@ -1,4 +1,4 @@
-"""Runs clang-tidy, ruff, mypy and shellcheck on the files that .ci/lint-exempt does not list."""
+"""Runs clang-tidy and the other linters on the files that .ci/lint-exempt does not list."""
 
 import concurrent.futures
 import functools
@@ -56,6 +56,13 @@ def lint_python(files: list[str]) -> list[str]:
     if sources := [file for file in files if not file.startswith("tests/")]:
         problems += output_of_failure(tools / "mypy", "--scripts-are-modules", *sources)
     return problems
+
+
+def lint_console() -> list[str]:
+    """Checks the whole web application with Biome and tsc."""
+    web = ROOT / "console/web"
+    problems = output_of_failure(web / "install", "--dev")
+    return problems or output_of_failure("npm", "--silent", "--prefix", web, "run", "check")
 
 
 @functools.cache
@@ -150,6 +157,8 @@ def lint(files: list[str]) -> list[str]:
         problems += output_of_failure("shellcheck", *shell)
     for file in written_in("javascript"):
         problems += output_of_failure("node", "--check", file)
+    if any(file.startswith("console/web/") for file in files):
+        problems += lint_console()
     for file in written_in("go"):
         if subprocess.check_output(["gofmt", "-l", file], cwd=ROOT):
             problems.append(f"{file}: run gofmt -w on it")
