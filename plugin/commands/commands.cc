@@ -52,7 +52,7 @@ const std::vector<Command>& AllCommands() {
       FailoverCommand(), BackupCommand(),
       RestoreCommand(),  CloneCommand(),
       DrillCommand(),    CostCommand(),
-      ReportCommand(),   {"version", "", "Print the plugin's version", {}, {}, RunVersion},
+      ReportCommand(), ConsoleCommand(),   {"version", "", "Print the plugin's version", {}, {}, RunVersion},
   };
   return commands;
 }

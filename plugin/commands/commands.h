@@ -23,6 +23,7 @@ Command BackupCommand();
 Command DrillCommand();
 Command CostCommand();
 Command ReportCommand();
+Command ConsoleCommand();
 
 // Returns all of them, in the order of the help.
 const std::vector<Command>& AllCommands();

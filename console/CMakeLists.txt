@@ -1,0 +1,3 @@
+foreach(module http server main)
+  add_subdirectory(${module})
+endforeach()

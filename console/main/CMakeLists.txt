@@ -1,0 +1,1 @@
+borealis_program(borealis-console SOURCES main.cc DEPS console config env)

@@ -1,0 +1,56 @@
+// What the handlers of the console's API share.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "console/http/http_server.h"
+#include "plugin/client/kube_client.h"
+
+namespace borealis::console {
+
+using kube::Json;
+
+class SqlSessions;
+
+// One request that has passed the guard. `client` has the user's credentials, and is a handler's
+// only way to Kubernetes and to the database.
+struct Call {
+  const Request& request;
+  Json body;  // an object, empty if the request had none
+  std::string token;
+  std::shared_ptr<plugin::KubeClient> client;  // shared with the SQL sessions that it carries
+  SqlSessions& sessions;
+};
+
+// Checks that a name can be one segment of a URL path. `what` is for the error.
+Status CheckName(const std::string& what, const std::string& name);
+// Reads the MultiMasterCluster that the query's `namespace` and `cluster` name.
+Result<Json> GetCluster(const Call& call);
+
+// objects.cc: the query has `kind`, `namespace`, and `name` or the selectors `labels` and `fields`.
+Result<Json> ListObjects(Call& call);
+Result<Json> CreateObject(Call& call);
+Result<Json> PatchObject(Call& call);
+Result<Json> DeleteObject(Call& call);
+Result<Json> ListZones(Call& call);
+
+// live.cc
+Result<Json> GetOverview(Call& call);
+Result<Json> GetMetrics(Call& call);
+
+// previews.cc: each returns {manifest, yaml, cost} for a form, with `problem` if it is not valid.
+Result<Json> PreviewCluster(Call& call);
+Result<Json> PreviewRestore(Call& call);
+Result<Json> PreviewDrill(Call& call);
+// Returns who the user is, and the choices that the forms offer.
+Result<Json> GetSession(Call& call);
+
+// sql.cc: all but the first name a `session` in the query.
+Result<Json> OpenSql(Call& call);
+Result<Json> CloseSql(Call& call);
+Result<Json> RunSql(Call& call);
+Result<Json> CancelSql(Call& call);
+Result<Json> GetTop(Call& call);
+
+}  // namespace borealis::console
