@@ -62,3 +62,19 @@ podLabels: {}
 
 # Annotations of the operator's pods.
 podAnnotations: {}
+
+# The web console. It has no rights of its own: users sign in with their Kubernetes tokens.
+console:
+  # Whether it runs, behind the Service borealis-console. `kubectl borealis console` works without it.
+  enabled: false
+  # The host names under which browsers reach it, such as an Ingress's. localhost always works.
+  hosts: []
+  # A Secret with tls.crt and tls.key for HTTPS. Empty: plain HTTP, for a port-forward.
+  tlsSecretName: ""
+  # Of its pod.
+  resources:
+    requests:
+      cpu: 20m
+      memory: 48Mi
+    limits:
+      memory: 512Mi

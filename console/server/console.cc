@@ -77,7 +77,8 @@ Response ErrorResponse(int status, const std::string& message) {
   return JsonResponse(status, {{"error", message}});
 }
 
-// Every path outside /assets/ that is no file is a page of the application, which does its own routing.
+// Every path outside /assets/ that is no file is a page of the application, which does its own
+// routing.
 Response ServeAsset(const Request& request) {
   if (request.method != "GET" && request.method != "HEAD") {
     return ErrorResponse(405, "pages can only be read");

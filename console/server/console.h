@@ -21,8 +21,8 @@ enum class SignIn {
 struct Options {
   plugin::Access access;
   SignIn sign_in = SignIn::kLink;
-  std::string address = "127.0.0.1";  // "" is all interfaces
-  uint16_t port = 0;                  // 0 picks a free one
+  std::string address = "127.0.0.1";    // "" is all interfaces
+  uint16_t port = 0;                    // 0 picks a free one
   std::vector<std::string> hosts = {};  // names that are served beside those of loopback
   std::string certificate_pem = {};     // with these two it serves HTTPS
   std::string key_pem = {};

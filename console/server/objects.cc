@@ -73,9 +73,8 @@ Result<Json> ListObjects(Call& call) {
   ASSIGN_OR_RETURN(const kube::Resource kind, KindOf(call, /*writes=*/false));
   const std::string ns = kind.namespaced ? call.request.Query("namespace") : "";
   if (!ns.empty()) RETURN_IF_ERROR(CheckName("namespace", ns));
-  ASSIGN_OR_RETURN(
-      kube::ListResult list,
-      call.client->List(kind, ns, call.request.Query("labels"), call.request.Query("fields")));
+  ASSIGN_OR_RETURN(kube::ListResult list, call.client->List(kind, ns, call.request.Query("labels"),
+                                                            call.request.Query("fields")));
   return Json(std::move(list.items));
 }
 

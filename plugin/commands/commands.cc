@@ -45,14 +45,23 @@ std::vector<std::string> NamesFor(const std::string& placeholder, Invocation& in
 
 const std::vector<Command>& AllCommands() {
   static const std::vector<Command> commands = {
-      CreateCommand(),   StatusCommand(),
-      PsqlCommand(),     ConnectCommand(),
-      LogsCommand(),     TopCommand(),
-      ScaleCommand(),    RestartCommand(),
-      FailoverCommand(), BackupCommand(),
-      RestoreCommand(),  CloneCommand(),
-      DrillCommand(),    CostCommand(),
-      ReportCommand(), ConsoleCommand(),   {"version", "", "Print the plugin's version", {}, {}, RunVersion},
+      CreateCommand(),
+      StatusCommand(),
+      PsqlCommand(),
+      ConnectCommand(),
+      LogsCommand(),
+      TopCommand(),
+      ScaleCommand(),
+      RestartCommand(),
+      FailoverCommand(),
+      BackupCommand(),
+      RestoreCommand(),
+      CloneCommand(),
+      DrillCommand(),
+      CostCommand(),
+      ReportCommand(),
+      ConsoleCommand(),
+      {"version", "", "Print the plugin's version", {}, {}, RunVersion},
   };
   return commands;
 }
