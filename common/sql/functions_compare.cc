@@ -6,6 +6,7 @@
 #include "common/sql/functions_internal.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
+#include "common/sql/row.h"
 
 namespace borealis::sql {
 namespace {
@@ -19,6 +20,22 @@ SqlStatus NoComparison(const Function& f, const Type& type) {
                                 " for type " + TypeName(type));
 }
 
+// Orders the stored forms, so that only identical values are equal. Null comes last.
+int CompareImages(const Datum& a, const Datum& b) {
+  if (a.is_null() || b.is_null()) return (a.is_null() ? 1 : 0) - (b.is_null() ? 1 : 0);
+  if (a.kind() == DatumKind::kString) return a.string_value().compare(b.string_value());
+  Bytes images[2];
+  for (const size_t i : {0, 1}) {
+    const Datum& value = i == 0 ? a : b;
+    if (value.kind() == DatumKind::kInt) {
+      PutU64BE(&images[i], static_cast<uint64_t>(value.int_value()));
+    } else {
+      EncodeDatum(value, &images[i]);
+    }
+  }
+  return images[0].compare(images[1]);
+}
+
 // Compares field by field, and fails at the first pair of fields that cannot be compared.
 SqlResult<int> RecordOrder(const CallInfo& call, const Type& type, const Datum* a) {
   const TypeDefinitionPtr left = RecordFields(type, a[0]);
@@ -30,9 +47,10 @@ SqlResult<int> RecordOrder(const CallInfo& call, const Type& type, const Datum* 
       return SqlStatus("42804", "cannot compare dissimilar column types " + TypeName(x) + " and " +
                                     TypeName(y) + " at record column " + std::to_string(i + 1));
     }
-    if (!IsOrdered(x)) return NoComparison(call.function, x);
-    const int order = CompareForSort(x, a[0].record_value().fields[i],
-                                     a[1].record_value().fields[i], false, false);
+    const bool images = call.function.op.starts_with('*');
+    if (!images && !IsOrdered(x)) return NoComparison(call.function, x);
+    const Datum &p = a[0].record_value().fields[i], &q = a[1].record_value().fields[i];
+    const int order = images ? CompareImages(p, q) : CompareForSort(x, p, q, false, false);
     if (order != 0) return order;
   }
   if (left->fields.size() == right->fields.size()) return 0;
@@ -87,6 +105,9 @@ void AddComparisonOperators(RegistryBuilder* b, TypeOid left, TypeOid right,
     if (!ordered && each.op != std::string_view("=") && each.op != std::string_view("<>")) continue;
     b->Op(each.op, b->Intern(prefix + each.suffix), {left, right}, kBool, each.body,
           ints ? each.fast : static_cast<uint8_t>(kFastNone));
+    if (left != kRecord) continue;
+    b->Op(b->Intern(std::string("*") + each.op), b->Intern(prefix + "image_" + each.suffix),
+          {left, right}, kBool, each.body);
   }
 }
 

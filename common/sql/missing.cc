@@ -180,9 +180,7 @@ constexpr std::string_view kMissingOverloads[] = {"age(xid)",
                                                   "aclitem[] - aclitem",
                                                   "numeric + pg_lsn",
                                                   "pg_lsn + numeric",
-                                                  "pg_lsn + integer",
-                                                  "to_tsvector(json)",
-                                                  "to_tsvector(unknown, json)"};
+                                                  "pg_lsn + integer"};
 
 bool IsListed(std::string_view list, std::string_view name) {
   return name.find(' ') == std::string_view::npos &&

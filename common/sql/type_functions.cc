@@ -1,6 +1,7 @@
 #include "common/sql/type_functions.h"
 
 #include "common/sql/extensions/extension_types.h"
+#include "common/sql/geometry/shapes.h"
 #include "common/sql/ranges/range.h"
 #include "common/sql/search/tsvector.h"
 
@@ -93,6 +94,13 @@ constexpr Entry kEntries[] = {
     {kAnyMultirange, "multirange_", {4231, 4232, 4233, 4234}, "ssss", true},
     {kAnyCompatibleRange, "anycompatiblerange_", {5094, 5095, 0, 0}, "ss", true},
     {kAnyCompatibleMultirange, "anycompatiblemultirange_", {4226, 4227, 0, 0}, "ss", true},
+    {geometry::Point::kOid, "point_", {117, 118, 2428, 2429}, "iiii"},
+    {geometry::Segment::kOid, "lseg_", {119, 120, 2480, 2481}, "iiii"},
+    {geometry::Path::kOid, "path_", {121, 122, 2482, 2483}, "iiii"},
+    {geometry::Box::kOid, "box_", {123, 124, 2484, 2485}, "iiii"},
+    {geometry::Polygon::kOid, "poly_", {347, 348, 2486, 2487}, "iiii"},
+    {geometry::Line::kOid, "line_", {1490, 1491, 2488, 2489}, "iiii"},
+    {geometry::Circle::kOid, "circle_", {1450, 1451, 2490, 2491}, "iiii"},
     {kTrigger, "trigger_", {2300, 2301, 0, 0}, "ii"},
     {kEveryEnum, "enum_", {3506, 3507, 3532, 3533}, "ssss"},
     {kEveryDomain, "domain_", {2597, 0, 2598, 0}, "ssss", true},

@@ -22,7 +22,7 @@ TARGETS = {
     "sql_codec_fuzz": ["common/sql"],
     "sql_text_fuzz": ["common/sql/datetime", "common/sql/regex"],
     "sql_json_fuzz": ["common/sql/json"],
-    "sql_search_fuzz": ["common/sql/search"],
+    "sql_search_fuzz": ["common/sql/search", "common/sql/ranges", "common/sql/geometry"],
     "raft_codec_fuzz": ["storage-node/raft/message_codec.cc", "storage-node/raft/types.h"],
     "log_recovery_fuzz": ["storage-node/log"],
     "apply_state_fuzz": ["storage-node/apply", "storage-node/certifier", "common/wire"],

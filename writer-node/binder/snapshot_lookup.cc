@@ -207,6 +207,9 @@ std::optional<std::vector<int>> WritableViewColumns(const catalog::TablePtr& vie
     Binder binder(options);
     BoundModify modify;
     const ViewTarget target(binder, view, &modify);
+    // The triggers of a view under it do not count.
+    if (modify.table->is_view() && !WritableViewColumns(modify.table, options))
+      Fail("55000", "view is not updatable");
     std::vector<int> writable;
     for (size_t i = 0; i < view->columns.size(); ++i) {
       if (Guard<size_t>(options, [&] { return target.TablePosition(i, false); }).ok()) {

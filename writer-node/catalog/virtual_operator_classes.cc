@@ -99,6 +99,15 @@ constexpr OperatorClassEntry kOperatorClassEntries[] = {
     {10081, "hash", "multirange_ops", 4225, 4537, true},
     {10082, "gist", "multirange_ops", 6158, 4537, true},
     {10159, "brin", "range_inclusion_ops", 4103, 3831, true},
+    {10060, "gist", "box_ops", 2593, 603, true},
+    {10061, "gist", "point_ops", 1029, 600, true},
+    {10062, "gist", "poly_ops", 2594, 604, true},
+    {10063, "gist", "circle_ops", 2595, 718, true},
+    {10083, "spgist", "box_ops", 5000, 603, true},
+    {10084, "spgist", "quad_point_ops", 4015, 600, true},
+    {10085, "spgist", "kd_point_ops", 4016, 600, false},
+    {10087, "spgist", "poly_ops", 5008, 604, true},
+    {10163, "brin", "box_inclusion_ops", 4104, 603, true},
 };
 
 // Returns the type whose operator classes serve `type`.

@@ -1,5 +1,6 @@
 // Types, collations and operator classes.
 #include "common/sql/collation.h"
+#include "common/sql/geometry/shapes.h"
 #include "common/sql/ranges/range.h"
 #include "common/sql/search/configuration.h"
 #include "common/sql/type_functions.h"
@@ -37,7 +38,9 @@ void AddType(RowMaker& rows, const std::optional<TypeEntry>& found) {
   rows.Int("typowner", type.owner).Int("typlen", type.length).Bool("typbyval", type.by_value);
   rows.Char("typtype", type.type_type).Char("typcategory", type.category);
   rows.Bool("typispreferred", type.builtin != nullptr && type.builtin->preferred);
-  rows.Bool("typisdefined", true).Char("typdelim", ',').Int("typtypmod", -1);
+  rows.Bool("typisdefined", true).Int("typtypmod", -1);
+  const Oid scalar = type.element != 0 ? type.element : type.oid;
+  rows.Char("typdelim", scalar == sql::geometry::Box::kOid ? ';' : ',');
   rows.Int("typelem", type.element).Int("typarray", type.array).Char("typalign", type.align);
   rows.Char("typstorage", type.storage).Int("typcollation", type.collation);
   const auto [input, output, receive, send] = IoFunctionsOf(rows.catalog(), type);

@@ -20,7 +20,8 @@ SqlStatus AddExclusion(Context& c, TableDescriptor* table, const parser::Constra
     key.excludes_with = definition.exclusion_operators[i];
     SQL_RETURN_IF_ERROR(catalog::BindExclusionOperator(*table, key).status());
     const sql::Type type = table->KeyType(key);
-    if (!sql::IsKeyType(type)) {
+    // Other columns are not part of the entries' keys.
+    if (key.excludes_with == "=" && !sql::IsKeyType(type)) {
       return sql::FeatureNotSupported("an exclusion constraint on type " + sql::TypeName(type));
     }
     if (key.excludes_with != "=" && (method == "btree" || method == "hash")) {

@@ -28,6 +28,7 @@ constexpr OperatorClass kOperatorClasses[] = {
     {"hash", "cidr_ops", "inet"},
     {"gin", "jsonb_path_ops", "jsonb"},
     {"gist", "inet_ops", "inet"},
+    {"spgist", "kd_point_ops", "point"},
     {"gin", "gin_trgm_ops", "text", "pg_trgm"},
     {"gist", "gist_trgm_ops", "text", "pg_trgm"},
 };
@@ -44,11 +45,22 @@ std::string FamilyOf(const sql::Type& type) {
   return info.oid == sql::oid::kCidr ? "inet" : std::string(info.name);
 }
 
+// Indexes on shapes have no entries.
+std::string ShapeClass(const std::string& method, const std::string& family) {
+  if (method == "brin") return family == "box" ? "box_inclusion_ops" : "";
+  if (method != "gist" && method != "spgist") return "";
+  if (family == "point") return method == "gist" ? "point_ops" : "quad_point_ops";
+  if (family == "polygon") return "poly_ops";
+  return family == "box" || (family == "circle" && method == "gist") ? family + "_ops" : "";
+}
+
 // Returns "" if there is none.
 std::string DefaultClass(const std::string& method, const sql::Type& type) {
   const std::string family = FamilyOf(type);
   const bool container = family == "array" || family == "jsonb" || family == "tsvector";
   const bool range = family == "range";
+  if (sql::FindType(sql::BaseType(type))->category == sql::TypeCategory{'G'})
+    return ShapeClass(method, family);
   if (method == "gin") return container ? family + "_ops" : "";
   if (method == "spgist")
     return family == "text" || family == "inet" || range ? family + "_ops" : "";

@@ -1,6 +1,7 @@
 // Defines the functions that turn text into vectors and queries, and those that show how.
 #include <algorithm>
 
+#include "common/sql/json/json_value.h"
 #include "common/sql/json/jsonb.h"
 #include "common/sql/search/analysis.h"
 #include "common/sql/search/call.h"
@@ -111,26 +112,36 @@ SqlResult<JsonTextFilter> ParseJsonTextFilter(Jsonb flags) {
   return filter;
 }
 
-void CollectJsonTexts(Jsonb value, const JsonTextFilter& filter, std::vector<std::string>* out) {
-  if (value.kind() == JsonKind::kString && filter.strings) out->emplace_back(value.string());
-  if ((value.kind() == JsonKind::kNumber && filter.numbers) ||
-      (value.kind() == JsonKind::kBool && filter.booleans)) {
-    out->push_back(value.ToText());
+SqlStatus CollectJsonTexts(const JsonValue& value, const JsonTextFilter& filter,
+                           std::vector<std::string>* out) {
+  const JsonKind kind = value.kind();
+  if (kind == JsonKind::kObject) {
+    SQL_ASSIGN_OR_RETURN(const JsonValue::Members members, value.GetMembers());
+    for (const auto& [key, member] : members) {
+      if (filter.keys) out->push_back(key);
+      SQL_RETURN_IF_ERROR(CollectJsonTexts(member, filter, out));
+    }
+  } else if (kind == JsonKind::kArray) {
+    for (const JsonValue& element : value.Elements())
+      SQL_RETURN_IF_ERROR(CollectJsonTexts(element, filter, out));
+  } else if ((kind == JsonKind::kString && filter.strings) ||
+             (kind == JsonKind::kNumber && filter.numbers) ||
+             (kind == JsonKind::kBool && filter.booleans)) {
+    SQL_ASSIGN_OR_RETURN(const Datum text, value.ToText());
+    out->emplace_back(text.string_value());
   }
-  for (size_t i = 0; i < value.size(); ++i) {
-    if (value.is_object() && filter.keys) out->emplace_back(value.key(i));
-    CollectJsonTexts(value[i], filter, out);
-  }
+  return {};
 }
 
-SqlStatus JsonbToTsVector(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+SqlStatus JsonToTsVector(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   const Datum* const end = a + n;
   SQL_ASSIGN_OR_RETURN(const TsConfiguration* config, TakeTsConfiguration(call, &a));
   SQL_ASSIGN_OR_RETURN(const JsonTextFilter filter,
                        end - a > 1 ? ParseJsonTextFilter(Jsonb(a[1].string_value()))
                                    : JsonTextFilter{.strings = true});
   std::vector<std::string> texts;
-  CollectJsonTexts(Jsonb(a[0].string_value()), filter, &texts);
+  const TypeOid type = call.function.args[n - static_cast<size_t>(end - a)];
+  SQL_RETURN_IF_ERROR(CollectJsonTexts(JsonValue::Of(type, a[0]), filter, &texts));
   TsAnalyzer analyzer(*config);
   std::vector<TsLexeme> lexemes;
   int last = 0;
@@ -251,8 +262,10 @@ void AddWithTsConfiguration(RegistryBuilder* b, std::string_view name, std::vect
 void RegisterTsAnalysisFunctions(RegistryBuilder* b) {
   using namespace oid;
   AddWithTsConfiguration(b, "to_tsvector", {kText}, kTsvector, ToTsVector);
-  AddWithTsConfiguration(b, "to_tsvector", {kJsonb}, kTsvector, JsonbToTsVector);
-  AddWithTsConfiguration(b, "jsonb_to_tsvector", {kJsonb, kJsonb}, kTsvector, JsonbToTsVector);
+  AddWithTsConfiguration(b, "to_tsvector", {kJsonb}, kTsvector, JsonToTsVector);
+  AddWithTsConfiguration(b, "to_tsvector", {kJson}, kTsvector, JsonToTsVector);
+  AddWithTsConfiguration(b, "json_to_tsvector", {kJson, kJsonb}, kTsvector, JsonToTsVector);
+  AddWithTsConfiguration(b, "jsonb_to_tsvector", {kJsonb, kJsonb}, kTsvector, JsonToTsVector);
   AddWithTsConfiguration(b, "to_tsquery", {kText}, kTsquery, ToTsQuery<QuerySyntax::kOperators>);
   AddWithTsConfiguration(b, "plainto_tsquery", {kText}, kTsquery, ToTsQuery<QuerySyntax::kPlain>);
   AddWithTsConfiguration(b, "phraseto_tsquery", {kText}, kTsquery, ToTsQuery<QuerySyntax::kPhrase>);

@@ -1,7 +1,9 @@
 // Defines ts_headline, which picks the excerpts of a document that match a query best.
 #include <algorithm>
+#include <functional>
 #include <optional>
 
+#include "common/sql/json/json_value.h"
 #include "common/sql/search/call.h"
 #include "common/sql/search/match.h"
 #include "common/sql/text/ascii.h"
@@ -257,15 +259,60 @@ class Headline {
   std::vector<bool> shown_;
 };
 
+using HeadlineOf = std::function<SqlResult<std::string>(std::string_view text)>;
+
+// Appends a JSON value without white space, with a headline in the place of each string.
+SqlStatus AppendJsonHeadlines(const JsonValue& value, const HeadlineOf& headline,
+                              std::string* out) {
+  const auto append_string = [out](std::string_view text) {
+    return AppendAsJson({oid::kText}, Datum::String(text), {}, out);
+  };
+  if (value.kind() == JsonKind::kString) {
+    SQL_ASSIGN_OR_RETURN(const Datum text, value.ToText());
+    SQL_ASSIGN_OR_RETURN(const std::string marked, headline(text.string_value()));
+    return append_string(marked);
+  }
+  const bool object = value.kind() == JsonKind::kObject;
+  if (!object && value.kind() != JsonKind::kArray) return AppendText(value.ToJson(), out);
+  JsonValue::Members members;
+  if (object) {
+    SQL_ASSIGN_OR_RETURN(members, value.GetMembers());
+  } else {
+    for (const JsonValue& element : value.Elements()) members.emplace_back("", element);
+  }
+  *out += object ? '{' : '[';
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (i > 0) *out += ',';
+    if (object) {
+      SQL_RETURN_IF_ERROR(append_string(members[i].first));
+      *out += ':';
+    }
+    SQL_RETURN_IF_ERROR(AppendJsonHeadlines(members[i].second, headline, out));
+  }
+  return AppendText(object ? "}" : "]", out);
+}
+
 SqlStatus MakeHeadline(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   const Datum* const end = a + n;
   SQL_ASSIGN_OR_RETURN(const TsConfiguration* config, TakeTsConfiguration(call, &a));
-  SQL_ASSIGN_OR_RETURN(HeadlineOptions options,
+  SQL_ASSIGN_OR_RETURN(const HeadlineOptions options,
                        ParseHeadlineOptions(end - a > 2 ? a[2].string_value() : ""));
   const TsQuery query = TsQueryOf(a[1]);
   WorkMeter meter(call.context.session);
-  Headline headline(TsAnalyzer(*config).Analyze(a[0].string_value()), query, std::move(options));
-  SQL_ASSIGN_OR_RETURN(const std::string text, headline.Make(&meter));
+  TsAnalyzer analyzer(*config);
+  const HeadlineOf headline = [&](std::string_view text) {
+    return Headline(analyzer.Analyze(text), query, options).Make(&meter);
+  };
+  const TypeOid type = call.function.result;
+  std::string text;
+  if (type == oid::kText) {
+    SQL_ASSIGN_OR_RETURN(text, headline(a[0].string_value()));
+  } else {
+    SQL_RETURN_IF_ERROR(AppendJsonHeadlines(JsonValue::Of(type, a[0]), headline, &text));
+  }
+  if (type == oid::kJsonb) {
+    SQL_ASSIGN_OR_RETURN(text, ParseJsonb(text));
+  }
   *out = Datum::String(text);
   return {};
 }
@@ -274,8 +321,10 @@ SqlStatus MakeHeadline(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 
 void RegisterTsHeadlineFunctions(RegistryBuilder* b) {
   using namespace oid;
-  AddWithTsConfiguration(b, "ts_headline", {kText, kTsquery}, kText, MakeHeadline);
-  AddWithTsConfiguration(b, "ts_headline", {kText, kTsquery, kText}, kText, MakeHeadline);
+  for (const TypeOid type : {kText, kJson, kJsonb}) {
+    AddWithTsConfiguration(b, "ts_headline", {type, kTsquery}, type, MakeHeadline);
+    AddWithTsConfiguration(b, "ts_headline", {type, kTsquery, kText}, type, MakeHeadline);
+  }
 }
 
 }  // namespace borealis::sql

@@ -9,14 +9,15 @@ namespace borealis::testing {
 namespace {
 
 constexpr std::string_view kFuzzedTypes[] = {"tsquery",   "tsvector",       "numrange",
-                                             "tstzrange", "int4multirange", "daterange"};
+                                             "tstzrange", "int4multirange", "daterange", "point", "lseg", "line", "box", "path", "polygon", "circle"};
 
 // Checks that a value that was accepted comes back from both of its formats.
 void CheckRoundTrip(const sql::Type& type, const sql::SqlResult<sql::Datum>& value) {
   if (!value.ok()) return;
   Bytes binary;
   BOREALIS_CHECK(BinaryOutput(type, *value, &binary).ok());
-  BOREALIS_CHECK(CompareTyped(type, *value, BinaryInput(type, binary).value()) == 0);
+  const sql::Datum back = BinaryInput(type, binary).value();
+  BOREALIS_CHECK(IsOrdered(type) ? CompareTyped(type, *value, back) == 0 : Identical(*value, back));
   const auto again = TextInput(type, ToText(type, *value));
   BOREALIS_CHECK(again.ok() || again.sqlstate() == "54001");
   if (type.oid != sql::oid::kTsquery) return;
@@ -57,7 +58,7 @@ std::vector<Bytes> FuzzSeeds() {
           FuzzInput(2, R"( (-1.5,"2e3"] )"),
           FuzzInput(3, R"(["2024-01-01 10:00+02",))"),
           FuzzInput(4, "{[1,3], empty, (3,9), (,-5)}"),
-          FuzzInput(5, "[2024-01-01,infinity]")};
+          FuzzInput(5, "[2024-01-01,infinity]"), FuzzInput(8, "{1,-1,0}"), FuzzInput(10, "[(1,2), (3e2,NaN)]"), FuzzInput(12, "<(1,2),3>")};
 }
 
 }  // namespace borealis::testing

@@ -4,6 +4,7 @@
 #include "common/sql/arrays.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
+#include "common/sql/geometry/shapes.h"
 
 namespace borealis::sql {
 namespace {
@@ -11,7 +12,8 @@ namespace {
 // Reads [1:2][0:1]={{a,"b c"},{NULL,d}}. The structure is checked before any element is converted.
 class ArrayLiteral {
  public:
-  explicit ArrayLiteral(std::string_view text) : text_(text), rest_(text) {}
+  ArrayLiteral(std::string_view text, char delimiter)
+      : text_(text), rest_(text), delimiter_(delimiter) {}
 
   SqlStatus Parse() {
     std::vector<ArrayDimension> declared;
@@ -102,7 +104,7 @@ class ArrayLiteral {
       if (nested && count > 0 && !Take('{')) return Unexpected();
       SQL_RETURN_IF_ERROR(nested ? ParseLevel(depth + 1) : ParseItem());
       ++count;
-    } while (Take(','));
+    } while (Take(delimiter_));
     if (!Take('}')) return Unexpected();
     int32_t& length = dimensions[depth].length;
     if (length != 0 && length != count) return Ragged();
@@ -112,7 +114,7 @@ class ArrayLiteral {
 
   SqlStatus ParseItem() {
     const bool quoted = Take('"');
-    const std::string_view ends = quoted ? "\"" : "\"{},";
+    const std::string ends = quoted ? "\"" : std::string("\"{}") + delimiter_;
     std::string item;
     size_t kept = 0;  // without trailing space that is neither quoted nor escaped
     bool escaped = false;
@@ -135,7 +137,13 @@ class ArrayLiteral {
 
   const std::string_view text_;
   std::string_view rest_;
+  const char delimiter_;
 };
+
+// The text of a box has commas outside all brackets.
+char ArrayDelimiter(const Type& element) {
+  return BaseType(element).oid == geometry::Box::kOid ? ';' : ',';
+}
 
 // Returns the type of the elements, also where the static type is anyarray.
 Type ElementTypeOf(const Type& type, const ArrayValue& array) {
@@ -145,7 +153,7 @@ Type ElementTypeOf(const Type& type, const ArrayValue& array) {
 }
 
 SqlResult<Datum> ReadArray(const Type& type, std::string_view text, const IoContext& io) {
-  ArrayLiteral literal(text);
+  ArrayLiteral literal(text, ArrayDelimiter(ElementType(type)));
   SQL_RETURN_IF_ERROR(literal.Parse());
   const Type element = ElementType(type);
   for (Datum& item : literal.items) {
@@ -158,9 +166,9 @@ SqlResult<Datum> ReadArray(const Type& type, std::string_view text, const IoCont
   return Datum::Array(element.oid, std::move(literal.items), std::move(literal.dimensions));
 }
 
-void AppendArrayItem(std::string_view item, std::string* out) {
+void AppendArrayItem(std::string_view item, char delimiter, std::string* out) {
   if (!item.empty() && !EqualsWord(item, "null") &&
-      item.find_first_of("{},\"\\ \t\n\r\v\f") == std::string_view::npos) {
+      item.find(delimiter) == std::string_view::npos && item.find_first_of("{}\"\\ \t\n\r\v\f") == std::string_view::npos) {
     out->append(item);
     return;
   }
@@ -183,6 +191,7 @@ void WriteArray(const Type& type, const Datum& value, std::string* out, const Io
     *out += '=';
   }
   const size_t braces = std::max<size_t>(array.rank(), 1);
+  const char delimiter = ArrayDelimiter(element);
   out->append(braces, '{');
   std::string item;
   for (size_t i = 0; i < array.elements.size(); ++i) {
@@ -192,7 +201,7 @@ void WriteArray(const Type& type, const Datum& value, std::string* out, const Io
         stride *= static_cast<size_t>(array.dimension(braces - 1 - ended).length);
         if (i % stride != 0) break;
       }
-      out->append(ended, '}').append(1, ',').append(ended, '{');
+      out->append(ended, '}').append(1, delimiter).append(ended, '{');
     }
     if (array.elements[i].is_null()) {
       *out += "NULL";
@@ -200,7 +209,7 @@ void WriteArray(const Type& type, const Datum& value, std::string* out, const Io
     }
     item.clear();
     TextOutput(element, array.elements[i], &item, io);
-    AppendArrayItem(item, out);
+    AppendArrayItem(item, delimiter, out);
   }
   out->append(braces, '}');
 }
