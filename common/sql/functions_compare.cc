@@ -4,9 +4,9 @@
 
 #include "common/sql/collation.h"
 #include "common/sql/functions_internal.h"
+#include "common/sql/row.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
-#include "common/sql/row.h"
 
 namespace borealis::sql {
 namespace {

@@ -1,10 +1,10 @@
 // Binds what builds, selects from and assigns to arrays and records.
 #include <algorithm>
 
+#include "common/sql/geometry/shapes.h"
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/catalog/sql_types.h"
-#include "common/sql/geometry/shapes.h"
 
 namespace borealis::binder {
 namespace {

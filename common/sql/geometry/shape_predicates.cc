@@ -66,17 +66,18 @@ void AddEqualities(ShapeRegistry& r) {
   r.Op("~=", "point_eq", [](Point a, Point b) { return Same(a, b); });
   r.Op("<>", "point_ne", [](Point a, Point b) { return !Same(a, b); });
   r.Op("=", "line_eq", [](Line a, Line b) { return Same(a, b); });
-  r.Op("=", "lseg_eq", [](Segment a, Segment b) { return Same(a.from, b.from) && Same(a.to, b.to); });
+  r.Op("=", "lseg_eq",
+       [](Segment a, Segment b) { return Same(a.from, b.from) && Same(a.to, b.to); });
   r.Op("<>", "lseg_ne",
        [](Segment a, Segment b) { return !Same(a.from, b.from) || !Same(a.to, b.to); });
   r.Op("~=", "box_same", [](Box a, Box b) { return Same(a.high, b.high) && Same(a.low, b.low); });
-  r.Op("~=", "poly_same", [](const Metered<Polygon>& a, const Polygon& b) { return Same(a, b, a.meter); });
+  r.Op("~=", "poly_same",
+       [](const Metered<Polygon>& a, const Polygon& b) { return Same(a, b, a.meter); });
   r.Op("~=", "circle_same", [](Circle a, Circle b) {
     return Same(a.center, b.center) && Same(Point{a.radius, 0}, Point{b.radius, 0});
   });
-  r.Op("<>", "circle_ne", [](Circle a, Circle b) {
-    return std::fabs(SizeOf(a) - SizeOf(b)) > kTolerance;
-  });
+  r.Op("<>", "circle_ne",
+       [](Circle a, Circle b) { return std::fabs(SizeOf(a) - SizeOf(b)) > kTolerance; });
 }
 
 void AddDirections(ShapeRegistry& r) {

@@ -54,8 +54,8 @@ class ShapeParser {
     const bool equation = type_ == Line::kOid && ends == "{}";
     // The first parenthesis may also be that of the first point.
     const size_t second = all.find_first_of("()", 1);
-    const bool wrapped = ends == "()" && type_ != Point::kOid &&
-                         (all[second] == '(' || second + 1 == all.size());
+    const bool wrapped =
+        ends == "()" && type_ != Point::kOid && (all[second] == '(' || second + 1 == all.size());
     const bool bracketed = wrapped || equation || (has_ends && ends == "[]") ||
                            (type_ == Circle::kOid && ends == "<>");
     rest_ = bracketed ? all.substr(1, all.size() - 2) : all;
@@ -145,8 +145,9 @@ SqlStatus FetchShapePart(const Datum& shape, std::span<const Datum> subscripts, 
   const auto at = static_cast<uint64_t>(subscripts[0].int_value());
   if (subscripts.size() > 1 || at >= shape.string_value().size() / kPartBytes) return {};
   const ByteView part = shape.string_value().substr(at * kPartBytes, kPartBytes);
-  *out = kPartBytes == sizeof(double) ? Datum::Double(std::bit_cast<double>(ByteReader(part).U64BE()))
-                                      : Datum::String(part);
+  *out = kPartBytes == sizeof(double)
+             ? Datum::Double(std::bit_cast<double>(ByteReader(part).U64BE()))
+             : Datum::String(part);
   return {};
 }
 

@@ -141,8 +141,8 @@ std::vector<Segment> Edges(const std::vector<Point>& points, bool closed) {
 
 std::vector<Segment> Edges(const Box& box) {
   const Point top_left{box.low.x, box.high.y}, bottom_right{box.high.x, box.low.y};
-  return {{box.low, top_left}, {box.high, top_left}, {box.low, bottom_right},
-          {box.high, bottom_right}};
+  return {
+      {box.low, top_left}, {box.high, top_left}, {box.low, bottom_right}, {box.high, bottom_right}};
 }
 
 bool Contains(const Box& box, Point point) {

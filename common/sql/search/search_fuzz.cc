@@ -8,8 +8,9 @@
 namespace borealis::testing {
 namespace {
 
-constexpr std::string_view kFuzzedTypes[] = {"tsquery",   "tsvector",       "numrange",
-                                             "tstzrange", "int4multirange", "daterange", "point", "lseg", "line", "box", "path", "polygon", "circle"};
+constexpr std::string_view kFuzzedTypes[] = {
+    "tsquery", "tsvector", "numrange", "tstzrange", "int4multirange", "daterange", "point",
+    "lseg",    "line",     "box",      "path",      "polygon",        "circle"};
 
 // Checks that a value that was accepted comes back from both of its formats.
 void CheckRoundTrip(const sql::Type& type, const sql::SqlResult<sql::Datum>& value) {
@@ -58,7 +59,10 @@ std::vector<Bytes> FuzzSeeds() {
           FuzzInput(2, R"( (-1.5,"2e3"] )"),
           FuzzInput(3, R"(["2024-01-01 10:00+02",))"),
           FuzzInput(4, "{[1,3], empty, (3,9), (,-5)}"),
-          FuzzInput(5, "[2024-01-01,infinity]"), FuzzInput(8, "{1,-1,0}"), FuzzInput(10, "[(1,2), (3e2,NaN)]"), FuzzInput(12, "<(1,2),3>")};
+          FuzzInput(5, "[2024-01-01,infinity]"),
+          FuzzInput(8, "{1,-1,0}"),
+          FuzzInput(10, "[(1,2), (3e2,NaN)]"),
+          FuzzInput(12, "<(1,2),3>")};
 }
 
 }  // namespace borealis::testing

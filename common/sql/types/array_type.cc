@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "common/sql/arrays.h"
+#include "common/sql/geometry/shapes.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
-#include "common/sql/geometry/shapes.h"
 
 namespace borealis::sql {
 namespace {
@@ -168,7 +168,8 @@ SqlResult<Datum> ReadArray(const Type& type, std::string_view text, const IoCont
 
 void AppendArrayItem(std::string_view item, char delimiter, std::string* out) {
   if (!item.empty() && !EqualsWord(item, "null") &&
-      item.find(delimiter) == std::string_view::npos && item.find_first_of("{}\"\\ \t\n\r\v\f") == std::string_view::npos) {
+      item.find(delimiter) == std::string_view::npos &&
+      item.find_first_of("{}\"\\ \t\n\r\v\f") == std::string_view::npos) {
     out->append(item);
     return;
   }

@@ -1,0 +1,10 @@
+from django.db import models
+from wagtail.models import Page
+from wagtail.search import index
+
+
+class Article(Page):
+    body = models.TextField(blank=True)
+
+    content_panels = [*Page.content_panels, "body"]
+    search_fields = [*Page.search_fields, index.SearchField("body")]
