@@ -4,7 +4,6 @@
 
 #include "operator/cost/cost.h"
 #include "plugin/clusters/manifests.h"
-#include "plugin/clusters/overview.h"
 #include "plugin/commands/commands.h"
 #include "plugin/commands/common.h"
 
@@ -86,18 +85,6 @@ Result<ClusterOptions> OptionsFromFlags(Invocation& invocation) {
   return options;
 }
 
-void DescribeNewCluster(const Json& cluster) {
-  if (!IsReady(cluster)) return;
-  const std::string name = kube::Name(cluster);
-  const Json& bootstrap = kube::At(cluster, {"status", "bootstrap"});
-  if (bootstrap.contains("version")) {
-    Print(name + " holds the source's data up to version " + Cell(bootstrap["version"]) +
-          (bootstrap.contains("time") ? ", at " + Cell(bootstrap["time"]) : "") + "\n");
-  }
-  Print(name + " is ready at " + TextAt(cluster, {"status", "endpoints", "cluster"}) +
-        "; try: kubectl borealis psql " + name + " -n " + kube::Namespace(cluster) + "\n");
-}
-
 // The operator keeps volumes that it finds under the cluster's name, and then restores nothing.
 Progress NewClusterProgress(const Json& cluster) {
   Progress progress = ClusterProgress(cluster);
@@ -107,6 +94,19 @@ Progress NewClusterProgress(const Json& cluster) {
         " took over the volumes of an earlier cluster of that name; use another name");
   }
   return progress;
+}
+
+void DescribeNewCluster(const Json& cluster) {
+  const Progress progress = NewClusterProgress(cluster);
+  if (!progress.done || !progress.failure.ok()) return;
+  const std::string name = kube::Name(cluster);
+  const Json& bootstrap = kube::At(cluster, {"status", "bootstrap"});
+  if (bootstrap.contains("version")) {
+    Print(name + " holds the source's data up to version " + Cell(bootstrap["version"]) +
+          (bootstrap.contains("time") ? ", at " + Cell(bootstrap["time"]) : "") + "\n");
+  }
+  Print(name + " is ready at " + TextAt(cluster, {"status", "endpoints", "cluster"}) +
+        "; try: kubectl borealis psql " + name + " -n " + kube::Namespace(cluster) + "\n");
 }
 
 Status CreateCluster(Invocation& invocation, Json manifest) {
