@@ -16,12 +16,17 @@ def writers_of(cluster: ProcessCluster) -> list[postgres.Server]:
     return [postgres.writer_of(cluster, number) for number in cluster.writers]
 
 
-def lock_requests(cluster: ProcessCluster, writer: int) -> int:
-    """Returns how many lock requests the writer has sent to the leader."""
+def metric(cluster: ProcessCluster, writer: int, name: str) -> int:
+    """Returns the value of one of a writer's counters."""
     with urllib.request.urlopen(f"http://127.0.0.1:{cluster.writer_http_port(writer)}/metrics") as page:
-        found = re.search(r"(?m)^borealis_writer_lock_requests_total\S* (\d+)", page.read().decode())
+        found = re.search(rf"(?m)^borealis_writer_{name}\S* (\d+)", page.read().decode())
     assert found
     return int(found[1])
+
+
+def lock_requests(cluster: ProcessCluster, writer: int) -> int:
+    """Returns how many lock requests the writer has sent to the leader."""
+    return metric(cluster, writer, "lock_requests_total")
 
 
 def pgbench(server: postgres.Server, database: str, *arguments: str) -> str:

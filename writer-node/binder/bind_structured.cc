@@ -41,14 +41,6 @@ ExprPtr BindKeySubscript(Binder& binder, const std::string& type_name,
 }
 
 // Returns the kSubscript or kSlice node for container[...].
-// Returns the element type of a type that has subscripts like an array of fixed length; else 0.
-sql::TypeOid FixedArrayElement(sql::TypeOid type) {
-  using namespace sql::geometry;
-  if (type == Point::kOid || type == Line::kOid) return sql::oid::kFloat8;
-  if (type == Segment::kOid || type == Box::kOid) return Point::kOid;
-  return type == sql::oid::kName ? sql::oid::kChar : 0;
-}
-
 ExprPtr SelectBySubscripts(Binder& binder, ExprPtr container,
                            const std::vector<parser::Subscript>& subscripts, Scope* scope,
                            Clause clause) {
@@ -61,7 +53,9 @@ ExprPtr SelectBySubscripts(Binder& binder, ExprPtr container,
   }
   const sql::Type type = container->type;
   ExprPtr out = sql::MakeUnary(sql::ExprKind::kSubscript, std::move(container), type);
-  if (const sql::TypeOid part = FixedArrayElement(type.oid); part != 0) {
+  if (const sql::TypeOid part =
+          type.oid == sql::oid::kName ? sql::oid::kChar : sql::geometry::PartType(type.oid);
+      part != 0) {
     out->type = {part, -1};
     for (const parser::Subscript& subscript : subscripts) {
       if (subscript.is_slice) Fail("0A000", "slices of fixed-length arrays not implemented");

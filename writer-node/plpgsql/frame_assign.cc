@@ -7,6 +7,7 @@
 
 #include "common/sql/arrays.h"
 #include "common/sql/functions_internal.h"
+#include "common/sql/geometry/shapes.h"
 #include "writer-node/plpgsql/frame.h"
 
 namespace borealis::plpgsql {
@@ -151,15 +152,18 @@ SqlStatus Frame::StoreSlice(const Step& step, const sql::Type& type, Value value
 
 SqlStatus Frame::StoreByKeys(const Step& step, const sql::Type& type, Value value,
                              Datum* container) {
+  const sql::TypeOid part = sql::geometry::PartType(type.oid);
   std::vector<Datum> keys;
   for (const Subscript& subscript : step.subscripts) {
     SQL_ASSIGN_OR_RETURN(Value key, Evaluate(*subscript.upper));
-    const bool counts = sql::CanCoerce(key.type, {sql::oid::kInt4}, sql::CastContext::kImplicit);
+    const bool counts =
+        part != 0 || sql::CanCoerce(key.type, {sql::oid::kInt4}, sql::CastContext::kImplicit);
     SQL_RETURN_IF_ERROR(instance_.converter.Convert(
         key.type, {counts ? sql::oid::kInt4 : sql::oid::kText}, eval_, &key.datum));
     keys.push_back(std::move(key.datum));
   }
-  SQL_RETURN_IF_ERROR(instance_.converter.Convert(value.type, type, eval_, &value.datum));
+  SQL_RETURN_IF_ERROR(instance_.converter.Convert(value.type, part != 0 ? sql::Type{part} : type,
+                                                  eval_, &value.datum));
   Datum changed;
   SQL_RETURN_IF_ERROR(
       sql::FindType(type)->assign_subscript(*container, keys, value.datum, &changed));

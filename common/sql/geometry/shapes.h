@@ -45,6 +45,12 @@ struct Circle {
   double radius = 0;
 };
 
+// Returns the type that a subscript of a shape selects; 0 for any type without such parts.
+inline TypeOid PartType(TypeOid type) {
+  if (type == Point::kOid || type == Line::kOid) return oid::kFloat8;
+  return type == Segment::kOid || type == Box::kOid ? Point::kOid : 0;
+}
+
 // Any shape, as the numbers of its binary format. Points take two.
 struct Coordinates {
   std::vector<double> numbers = {};
