@@ -1,0 +1,3 @@
+foreach(folder object_store archive jobs main)
+  add_subdirectory(${folder})
+endforeach()
