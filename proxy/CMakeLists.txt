@@ -1,3 +1,3 @@
-foreach(folder object_store archive jobs main)
+foreach(folder protocol pool main)
   add_subdirectory(${folder})
 endforeach()

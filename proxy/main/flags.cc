@@ -87,7 +87,8 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
        .required = true},
       "");
   const auto any_writer = r.String(
-      {"any-writer", "A load-balanced address of the writers, for finding new ones before DNS."}, "");
+      {"any-writer", "A load-balanced address of the writers, for finding new ones before DNS."},
+      "");
   const auto zone = r.String({"zone", "Zone this proxy runs in; its writers are preferred."}, "");
   const auto listen = r.String({"listen", "Address for clients."}, "127.0.0.1:6432");
   const auto read_only_listen = r.String(
@@ -95,11 +96,11 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   const auto http =
       r.String({"http-listen", "Address of /metrics, /healthz and /readyz."}, "127.0.0.1:7302");
   const auto clients = r.Int({"max-clients", "Client connections at once."}, 20000, 1, 1'000'000);
-  const auto waiting =
-      r.Int({"max-waiting", "Requests and logins that may wait for a writer."}, 10000, 1, 1'000'000);
-  const auto wait_timeout =
-      r.Time({"wait-timeout", "Time that a request waits for a writer, or for its commit's outcome."},
-             seconds(60), seconds(1), hours(1));
+  const auto waiting = r.Int({"max-waiting", "Requests and logins that may wait for a writer."},
+                             10000, 1, 1'000'000);
+  const auto wait_timeout = r.Time(
+      {"wait-timeout", "Time that a request waits for a writer, or for its commit's outcome."},
+      seconds(60), seconds(1), hours(1));
   const auto silence = r.Time({"writer-timeout", "Silence after which a writer is given up."},
                               seconds(5), seconds(1), hours(1));
   const auto delay = r.Time({"shutdown-delay", "Time for which it goes on as usual after SIGTERM."},

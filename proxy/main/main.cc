@@ -38,7 +38,8 @@ class Shutdown {
     if (!std::exchange(draining_, true)) Poll();
   }
   void Poll() {
-    loop_.RunAfter(kDrainPollPeriod, [this] { pool_->clients() == 0 ? done_.count_down() : Poll(); });
+    loop_.RunAfter(kDrainPollPeriod,
+                   [this] { pool_->clients() == 0 ? done_.count_down() : Poll(); });
   }
 
   const Flags& flags_;

@@ -146,7 +146,8 @@ void Client::OnData(ByteView data, bool flush_ends) {
   if (!status.ok()) return Close(ClientError{"08P01", status.message()});
   if (conversation_.ended()) return Close();
   uncredited_ += data.size();
-  if (conversation_.TakeReceiptDue()) place_.link->Send(pooling::LinkFrame::kReceipt, place_.stream);
+  if (conversation_.TakeReceiptDue())
+    place_.link->Send(pooling::LinkFrame::kReceipt, place_.stream);
   if (resuming && flush_ends) {
     phase_ = Phase::kAttached;
     pool_.metrics().resumes.Add();

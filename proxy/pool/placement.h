@@ -9,15 +9,16 @@ namespace borealis::proxy {
 
 // A writer that could take the session.
 struct Candidate {
-  bool local = true;     // in the proxy's zone
-  size_t sessions = 0;   // of everybody
-  size_t own = 0;        // of this proxy
-  bool has_room = true;  // for one more of this proxy
+  bool local = true;      // in the proxy's zone
+  size_t sessions = 0;    // of everybody
+  size_t own = 0;         // of this proxy
+  bool has_room = true;   // for one more of this proxy
   bool can_swap = false;  // it has room once an idle session of this proxy has left
 };
 
-// Returns the index of the least loaded candidate with room, or else of one that can swap. A session
-// in another zone counts double, so the proxy's own zone is preferred until it is much busier.
+// Returns the index of the least loaded candidate with room, or else of one that can swap. A
+// session in another zone counts double, so the proxy's own zone is preferred until it is much
+// busier.
 std::optional<size_t> ChooseWriter(std::span<const Candidate> candidates);
 
 struct Shedding {

@@ -94,7 +94,8 @@ void Pool::Detach(Client* client) {
   std::exchange(place.link, nullptr)->clients.erase(place.stream);
 }
 
-// ------------------------------------------------------------------------------------------ clients
+// ------------------------------------------------------------------------------------------
+// clients
 
 void Pool::Admit(Arrival arrival) {
   const auto client = std::make_shared<Client>(this, std::move(arrival),
@@ -165,7 +166,8 @@ void Pool::Shutdown(bool now) {
   for (const auto& client : all) client->Shutdown(now);
 }
 
-// -------------------------------------------------------------------------------------------- links
+// --------------------------------------------------------------------------------------------
+// links
 
 void Pool::OnLinkFrame(WriterLink& link, pooling::LinkFrame type, uint64_t id, ByteView payload) {
   if (type == pooling::LinkFrame::kResolved) {
@@ -189,7 +191,8 @@ void Pool::OnLinkLost(WriterLink& link) {
   Dispatch();
 }
 
-// ------------------------------------------------------------------------------------------ commits
+// ------------------------------------------------------------------------------------------
+// commits
 
 void Pool::Resolve(Client* client, const TxnId& txn) {
   client->place().stream = ++last_id_;

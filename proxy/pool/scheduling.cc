@@ -119,8 +119,8 @@ void Pool::OnIdle(Client* client) {
       client->read_only() && !link.load.read_only && !ServingLinks(/*readers=*/true).empty();
   if (conversation.pinned()) {
     if (link.load.state == pooling::WriterState::kDraining) Release(client);
-  } else if (conversation.must_leave() || prefers_reader || ShouldEmpty(link) ||
-             link.to_shed > 0 || link.sessions() > link.load.allowance) {
+  } else if (conversation.must_leave() || prefers_reader || ShouldEmpty(link) || link.to_shed > 0 ||
+             link.sessions() > link.load.allowance) {
     if (link.to_shed > 0) --link.to_shed;
     Release(client);
   } else {
@@ -164,8 +164,9 @@ void Pool::ExpireWaiters() {
       Unlist(client);
       metrics_.rejected_timeout.Add();
       client->OnRejected({"53300", "timed out waiting for a writer",
-                          serving_writers() == 0 ? "No writer is available."
-                                                 : "All connection slots of the writers are in use."});
+                          serving_writers() == 0
+                              ? "No writer is available."
+                              : "All connection slots of the writers are in use."});
     }
   }
 }

@@ -80,7 +80,8 @@ void WriterSet::Dial(const std::string& address) {
     if (alive.expired()) return;
     dialing_.erase(address);
     if (channel.ok()) return OnDialed(address, *std::move(channel));
-    logger_.Warning("a writer cannot be reached", {{"address", address}, {"why", channel.status()}});
+    logger_.Warning("a writer cannot be reached",
+                    {{"address", address}, {"why", channel.status()}});
   };
   rpc::DialChannel(network_, address, options_.hello, kDialTimeout, {}, std::move(done));
 }
@@ -91,7 +92,8 @@ void WriterSet::OnDialed(const std::string& address, std::unique_ptr<rpc::Channe
     return logger_.Warning("an address does not lead to a writer",
                            {{"address", address}, {"role", rpc::RoleName(peer.role)}});
   }
-  auto link = std::ranges::find_if(links_, [&](const auto& l) { return l->channel->peer() == peer; });
+  auto link =
+      std::ranges::find_if(links_, [&](const auto& l) { return l->channel->peer() == peer; });
   if (link == links_.end()) {
     logger_.Info("linked to a writer", {{"writer", peer.name}, {"address", address}});
     link = links_.insert(links_.end(), std::make_unique<WriterLink>());
@@ -116,7 +118,8 @@ void WriterSet::OnPart(rpc::Channel& channel, size_t /*frame_bytes*/) {
 }
 
 void WriterSet::OnClose(rpc::Channel& channel, const Status& why) {
-  const auto found = std::ranges::find(links_, &channel, [](const auto& l) { return l->channel.get(); });
+  const auto found =
+      std::ranges::find(links_, &channel, [](const auto& l) { return l->channel.get(); });
   const std::unique_ptr<WriterLink> link = std::move(*found);
   links_.erase(found);
   logger_.Info("lost the link to a writer",

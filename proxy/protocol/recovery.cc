@@ -51,11 +51,13 @@ void Conversation::Resume(pooling::Open* open) {
   messages_sent_ = messages_read_ = intents_ = 0;
 }
 
-// Only a writer knows whether a request ends its block, and so whether it fails and leaves the block
-// failed, fails and ends it (COMMIT), or succeeds (ROLLBACK). So the next session gets the request,
-// inside the lost block. That is safe: without an Intent, nothing of it has committed or ever will.
+// Only a writer knows whether a request ends its block, and so whether it fails and leaves the
+// block failed, fails and ends it (COMMIT), or succeeds (ROLLBACK). So the next session gets the
+// request, inside the lost block. That is safe: without an Intent, nothing of it has committed or
+// ever will.
 bool Conversation::PutRequestBack() {
-  if (!request_.copy || request_.answered || request_.committed || commit_ || pinned()) return false;
+  if (!request_.copy || request_.answered || request_.committed || commit_ || pinned())
+    return false;
   input_ = *request_.copy + input_.substr(std::exchange(input_position_, 0));
   body_left_ = 0;
   request_ = {};

@@ -80,8 +80,8 @@ class ProxyServer::ProxyLink final : public rpc::ChannelHandler,
   }
 
   void OnClose(rpc::Channel& channel, const Status& why) override {
-    server_->sessions_->services().logger.Info(
-        "a proxy's link has ended",
+    server_->sessions_->services().logger.Log(
+        streams_.empty() ? obs::Level::kDebug : obs::Level::kInfo, "a proxy's link has ended",
         {{"peer", channel.peer_address()}, {"sessions", streams_.size()}, {"why", why}});
     const std::shared_ptr<ProxyLink> self = shared_from_this();
     server_->links_.remove(self);
