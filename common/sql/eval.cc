@@ -94,7 +94,16 @@ SqlStatus RunVariadic(const Expr& e, EvalContext& context, const Datum* args, Da
   return e.function->body(call, values.data(), values.size(), out);
 }
 
-SqlStatus EvalCall(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+// Returns the value of a constant, column or parameter where it is; null for any other node.
+inline const Datum* LeafValue(const Expr& e, const EvalContext& context, const Datum* row) {
+  if (e.kind == ExprKind::kConst) return &e.value;
+  if (e.kind == ExprKind::kColumn) return &row[e.slot];
+  const bool param = e.kind == ExprKind::kParam && context.params != nullptr;
+  return param && e.slot < context.params->size() ? &(*context.params)[e.slot] : nullptr;
+}
+
+// Kept out of EvalInto(), whose prologue every leaf would otherwise pay for.
+[[gnu::noinline]] SqlStatus EvalCall(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   const size_t n = e.args.size();
   Datum inline_args[kArgsInline];
   std::vector<Datum> many;
@@ -103,10 +112,12 @@ SqlStatus EvalCall(const Expr& e, EvalContext& context, const Datum* row, Datum*
     many.resize(n);
     args = many.data();
   }
-  for (size_t i = 0; i < n; ++i) SQL_RETURN_IF_ERROR(EvalInto(*e.args[i], context, row, &args[i]));
-  if (e.function->fast != kFastNone && args[0].kind() == DatumKind::kInt &&
-      args[1].kind() == DatumKind::kInt) {
-    return RunFast(e.function->fast, args[0].int_value(), args[1].int_value(), out);
+  for (size_t i = 0; i < n; ++i) {
+    if (const Datum* leaf = LeafValue(*e.args[i], context, row)) {
+      args[i] = *leaf;
+    } else {
+      SQL_RETURN_IF_ERROR(EvalInto(*e.args[i], context, row, &args[i]));
+    }
   }
   return e.all ? RunVariadic(e, context, args, out) : RunBody(e, context, args, n, out);
 }
@@ -120,6 +131,23 @@ SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left, const 
   }
   const Datum args[2] = {left, right};
   return RunBody(e, context, args, 2, out);
+}
+
+// Calls a function that has an inlined form, without copying operands that are leaves.
+[[gnu::noinline]] SqlStatus EvalFastCall(const Expr& e, EvalContext& context, const Datum* row,
+                                         Datum* out) {
+  Datum computed[2];
+  const Datum* operands[2];
+  for (size_t i = 0; i < 2; ++i) {
+    // A sub-select may set parameters, so the left one is copied if code runs before it is used.
+    operands[i] = i == 0 && LeafValue(*e.args[1], context, row) == nullptr
+                      ? nullptr
+                      : LeafValue(*e.args[i], context, row);
+    if (operands[i] != nullptr) continue;
+    SQL_RETURN_IF_ERROR(EvalInto(*e.args[i], context, row, &computed[i]));
+    operands[i] = &computed[i];
+  }
+  return Compare(e, context, *operands[0], *operands[1], out);
 }
 
 SqlStatus EvalJunction(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
@@ -414,7 +442,7 @@ SqlStatus EvalInto(const Expr& e, EvalContext& context, const Datum* row, Datum*
     case ExprKind::kParam:
       return EvalParam(e, context, out);
     case ExprKind::kCall:
-      return EvalCall(e, context, row, out);
+      return (e.function->fast != kFastNone ? EvalFastCall : EvalCall)(e, context, row, out);
     case ExprKind::kAnd:
     case ExprKind::kOr:
       return EvalJunction(e, context, row, out);

@@ -140,7 +140,11 @@ SqlResult<Datum> Frame::EvaluateAs(const Sql& sql, const sql::Type& type) {
 }
 
 SqlResult<bool> Frame::Holds(const Sql& condition) {
-  SQL_ASSIGN_OR_RETURN(const Datum value, EvaluateAs(condition, {sql::oid::kBool}));
+  Datum value;
+  const sql::Type* type = nullptr;
+  SQL_RETURN_IF_ERROR(Evaluate(condition, &value, &type));
+  if (type->oid != sql::oid::kBool)
+    SQL_RETURN_IF_ERROR(instance_.converter.Convert(*type, {sql::oid::kBool}, eval_, &value));
   return value.is_true();
 }
 
