@@ -103,7 +103,8 @@ inline const Datum* LeafValue(const Expr& e, const EvalContext& context, const D
 }
 
 // Kept out of EvalInto(), whose prologue every leaf would otherwise pay for.
-[[gnu::noinline]] SqlStatus EvalCall(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalCall(const Expr& e, EvalContext& context, const Datum* row,
+                                     Datum* out) {
   const size_t n = e.args.size();
   Datum inline_args[kArgsInline];
   std::vector<Datum> many;

@@ -165,8 +165,10 @@ SqlStatus TableWriter::RequireFree(std::span<const RowChange> changes,
                                    const std::vector<Step>& steps) {
   std::vector<Bytes> keys;
   std::vector<std::pair<size_t, const catalog::IndexDescriptor*>> owners;  // parallel to keys
+  // A row id is made of the writer's incarnation and a counter, so no other row has it.
+  const bool has_row_ids = table().columns.back().hidden;
   for (size_t i = 0; i < steps.size(); ++i) {
-    if (!steps[i].new_key.empty() && steps[i].new_key != steps[i].old_key) {
+    if (!has_row_ids && !steps[i].new_key.empty() && steps[i].new_key != steps[i].old_key) {
       keys.push_back(steps[i].new_key);
       owners.emplace_back(i, &table().primary);
     }

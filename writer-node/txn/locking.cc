@@ -344,7 +344,12 @@ Result<std::vector<bool>> Txn::ClaimUniqueKeys(const std::vector<Bytes>& keys) {
     RETURN_IF_ERROR(LockEach(keys, AccessKind::kUpdate));
     return Exist(keys);
   }
+  // The grant tells of any commit to these keys after the snapshot, and the statement then runs
+  // again. So an older snapshot does for this look, but not for the statement's later reads.
+  const bool reuses = scopes_.open > 0 && MayReuseSnapshot();
+  if (reuses) ReuseSnapshot();
   Result<std::vector<bool>> taken = LookAndLock(keys, /*claim=*/true);
+  if (reuses) has_snapshot_ = snapshot_strong_ = false;
   if (taken.ok() || failure_ != FailureKind::kSerialization) return taken;
   // A key that was inserted after the snapshot is a duplicate at every isolation level, unless a
   // serializable transaction has seen that it is free.
