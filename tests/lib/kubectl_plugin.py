@@ -23,15 +23,14 @@ READY = [{"type": "Ready", "status": "True"}]
 class Running:
     """The plugin in the background. `lines` has what it printed so far, on both streams."""
 
-    def __init__(self, command: list[str], environment: dict[str, str], stdin: Any) -> None:
+    def __init__(self, command: list[str], environment: dict[str, str], **options: Any) -> None:
         self.process = subprocess.Popen(
             command,
             env=environment,
-            stdin=stdin,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
-            start_new_session=True,
+            **options,
         )
         self.lines: list[str] = []
         self.unread: queue.Queue[str | None] = queue.Queue()
@@ -95,8 +94,9 @@ class Plugin:
         done = self.run(*words, code=1, **variables)
         assert "error: " in done.stderr and why in done.stderr, f"{words}: {done.stderr}"
 
-    def start(self, *words: Any, stdin: Any = subprocess.DEVNULL) -> Running:
-        return Running([str(word) for word in (PROGRAM, *words)], self.environment, stdin)
+    def start(self, *words: Any, stdin: Any = subprocess.DEVNULL, own_group: bool = False) -> Running:
+        command = [str(word) for word in (PROGRAM, *words)]
+        return Running(command, self.environment, stdin=stdin, start_new_session=own_group)
 
 
 def scratch_folder() -> pathlib.Path:
