@@ -104,7 +104,8 @@ class Bundle {
     for (const kube::Resource& kind :
          {kube::ClusterOperations(), kube::ChaosTests(), Backups(),
           BorealisKind("scheduledbackups", "ScheduledBackup"),
-          BorealisKind("databases", "Database"), BorealisKind("databaseroles", "DatabaseRole"), BorealisKind("parametertests", "ParameterTest")}) {
+          BorealisKind("databases", "Database"), BorealisKind("databaseroles", "DatabaseRole"),
+          BorealisKind("parametertests", "ParameterTest")}) {
       std::vector<Json> objects = Listed(kind, ns_);
       std::erase_if(objects, [this](const Json& object) {
         return TextAt(object, {"spec", "clusterRef", "name"}) != name_;
