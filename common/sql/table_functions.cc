@@ -76,11 +76,6 @@ SqlResult<TableFunctionRowsPtr> KeywordRows(TableCall& call) {
   return MakeFixedRows(std::move(rows));
 }
 
-// For functions that list what cannot exist here, such as partitions and publications.
-SqlResult<TableFunctionRowsPtr> NoRows(TableCall& call) {
-  return MakeFixedRows({});
-}
-
 }  // namespace
 
 void RegisterCoreTableFunctions(RegistryBuilder* b) {
@@ -96,7 +91,6 @@ void RegisterCoreTableFunctions(RegistryBuilder* b) {
             {"catdesc", kText},
             {"baredesc", kText}},
            KeywordRows);
-  b->Table("pg_partition_ancestors", {kRegclass}, {{"relid", kRegclass}}, NoRows);
 }
 
 TableFunctionRowsPtr MakeFixedRows(std::vector<Row> rows) {

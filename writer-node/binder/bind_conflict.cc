@@ -141,6 +141,7 @@ void BindConflictClause(Binder& binder, const parser::OnConflict& conflict, Scop
   }
   ConflictTarget target;
   if (!conflict.keys.empty()) target = BindConflictTarget(binder, conflict, *out);
+  out->any_arbiter = conflict.keys.empty() && conflict.constraint.empty();
   if (update) {
     Scope scope(outer);
     out->old_columns = AddTargetRow(binder, *out, &scope);

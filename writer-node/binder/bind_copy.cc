@@ -13,6 +13,10 @@ namespace borealis::binder {
 namespace {
 
 void CheckCopyRelation(const catalog::TableDescriptor& table, bool from) {
+  if (!from && table.is_partitioned()) {
+    Fail("42809", "cannot copy from partitioned table \"" + table.name + "\"", -1,
+         "Try the COPY (SELECT ...) TO variant.");
+  }
   if (from && HasInsteadTrigger(table, ModifyKind::kInsert)) return;
   if (table.kind != catalog::RelationKind::kView &&
       table.kind != catalog::RelationKind::kMaterializedView) {
@@ -55,6 +59,7 @@ parser::SelectPtr SelectForCopy(const parser::RelationName& table,
   }
   auto from = std::make_unique<parser::FromTable>(-1);
   from->table = table;
+  from->table.only = true;
   select->from.push_back(std::move(from));
   return select;
 }

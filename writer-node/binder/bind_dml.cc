@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "writer-node/binder/bind_expr.h"
+#include "writer-node/binder/bind_family.h"
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_rules.h"
 #include "writer-node/binder/bind_triggers.h"
@@ -41,6 +42,8 @@ void BindTargetRows(Binder& binder, const parser::ModifyStmt& statement,
     binder.AddRowRelation(out->table, out->alias, out->old_columns, scope, true);
   } else if (out->view == nullptr) {
     out->from.push_back(binder.TableFrom(out->table, statement.alias, scope, nullptr));
+    scope->relations.back().table_oid =
+        IncludeDescendants(binder, statement.table, out->from[0].get(), nullptr);
     out->old_columns = out->from[0]->columns;
   } else {
     out->from.push_back(out->view->TakeTable());
@@ -139,6 +142,7 @@ std::unique_ptr<BoundModify> BindTarget(Binder& binder, ModifyKind kind,
   out->alias = alias.empty() ? name.name : alias;
   CheckTargetKind(*out->table, kind, name.location);
   binder.NoteTable(out->table);
+  if (out->table->heads_family()) out->table_oid = binder.NewColumn(nullptr, "tableoid");
   if (out->table->is_view() && !HasInsteadTrigger(*out->table, kind))
     out->view = std::make_shared<ViewTarget>(binder, out->table, out.get());
   binder.statement()->changed = out->table->id;
@@ -161,6 +165,7 @@ std::vector<BoundColumn> AddTargetRow(Binder& binder, const BoundModify& modify,
     return columns;
   }
   binder.AddRowRelation(modify.table, alias, columns, scope, true);
+  scope->relations.back().table_oid = modify.table_oid;
   RelationRead& read = binder.reads_.emplace_back();
   read.table = modify.table;
   read.role = binder.check_as_;

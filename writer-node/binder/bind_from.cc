@@ -3,6 +3,7 @@
 #include <span>
 #include <utility>
 
+#include "writer-node/binder/bind_family.h"
 #include "writer-node/binder/bind_query.h"
 #include "writer-node/binder/bind_variables.h"
 #include "writer-node/binder/policies.h"
@@ -161,6 +162,7 @@ FromPtr BindFromTable(Binder& binder, const parser::FromTable& item, Scope* scop
   }
   RecordName(binder, item, *from);
   ScopeRelation relation = RelationOf(*from, item.alias);
+  relation.table_oid = IncludeDescendants(binder, item.table, from.get(), query);
   if (pinned != nullptr && sequence == nullptr) PinColumns(binder, *from, *pinned, &relation);
   if (item.alias.name.empty() && !item.table.schema.empty() && item.table.schema != "pg_temp") {
     relation.schema = item.table.schema;

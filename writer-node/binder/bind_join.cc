@@ -117,6 +117,8 @@ void MarkPresence(Binder& binder, From* from, Scope* scope) {
     ++from->query->visible;
     relation->present = binder.NewColumn(nullptr, "present");
     from->columns.push_back({relation->present, "present", type});
+  } else if (from->family != nullptr) {
+    relation->present = from->system_columns[0].id;
   } else if (from->kind == FromKind::kTable && !from->table->is_virtual) {
     const int position = from->table->ColumnPosition(from->table->primary.columns[0].column);
     relation->present = from->columns[static_cast<size_t>(position)].id;

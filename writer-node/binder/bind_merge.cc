@@ -1,6 +1,7 @@
 // Binds MERGE as a join of its source with its target, and a list of conditional actions.
 #include <algorithm>
 
+#include "writer-node/binder/bind_family.h"
 #include "writer-node/binder/bind_modify.h"
 #include "writer-node/binder/bind_rules.h"
 
@@ -63,6 +64,8 @@ std::unique_ptr<BoundModify> BindMergeStmt(Binder& binder, const parser::MergeSt
   }
   Scope both = source;
   join->right = binder.TableFrom(out->table, merge.alias, &both, nullptr);
+  both.relations.back().table_oid =
+      IncludeDescendants(binder, merge.table, join->right.get(), nullptr);
   out->old_columns = join->right->columns;
   join->on = binder.BindPredicate(*merge.on, &both, Clause::kOn);
   for (const parser::MergeWhen& when : merge.whens) {

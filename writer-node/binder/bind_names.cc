@@ -75,6 +75,8 @@ const ScopeRelation* Binder::FindRelation(const std::string& schema, const std::
 ExprPtr Binder::BindSystemColumn(const ScopeRelation& relation, const std::string& name,
                                  int location) {
   if (name != "tableoid") Unsupported("the system column \"" + name + "\"", location);
+  if (relation.table_oid >= 0)
+    return ReadColumn({name, relation.table_oid, {sql::oid::kOid, -1}}, location);
   return sql::MakeConst({sql::oid::kOid, -1}, sql::Datum::Int(relation.table->oid));
 }
 
@@ -217,10 +219,7 @@ int Binder::NewColumn(const Query* owner, std::string text) {
 }
 
 void Binder::NoteTable(const catalog::TablePtr& table) {
-  if (table->is_virtual) return;
-  for (const auto& known : out_->tables) {
-    if (known->id == table->id) return;
-  }
+  if (table->is_virtual || !noted_tables_.insert(table->id).second) return;
   out_->tables.push_back(table);
   for (const catalog::ColumnDescriptor& column : table->columns) PrepareType(*this, column.type());
 }

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "writer-node/binder/bind_family.h"
 #include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/guard.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/table_feed.h"
 
 namespace borealis::binder {
@@ -127,7 +129,7 @@ TableRules BindOwnRules(Binder& binder, const catalog::TablePtr& table) {
     } else if (constraint.type == catalog::ConstraintType::kForeignKey) {
       catalog::TablePtr parent = binder.catalog_.FindTable(constraint.ref_table);
       if (parent == nullptr) Fail("XX000", "a foreign key's table is missing");
-      binder.NoteTable(parent);
+      NoteWithPartitions(binder, parent);
       rules.outbound.push_back({table, std::move(parent), &constraint});
     }
   }
@@ -166,15 +168,38 @@ void BindActionValues(Binder& binder, ForeignKeyRule* rule) {
 // In the order of their creation, in which PostgreSQL fires their triggers.
 std::vector<ForeignKeyRule> BindInbound(Binder& binder, const catalog::TablePtr& table) {
   std::vector<ForeignKeyRule> out;
-  for (const catalog::InboundForeignKey& key : binder.catalog_.ForeignKeysTo(table->id)) {
-    binder.NoteTable(key.child);
-    out.push_back({key.child, table, &key.child->constraints[key.constraint]});
+  for (const auto& [child, position] : catalog::ForeignKeysToRowsOf(binder.catalog_, *table)) {
+    const catalog::ConstraintDescriptor& key = child->constraints[position];
+    if (key.parent != 0) continue;  // the key of the partitioned table acts on all its partitions
+    const catalog::TablePtr parent =
+        key.ref_table == table->id ? table : binder.catalog_.FindTable(key.ref_table);
+    NoteWithPartitions(binder, child);
+    NoteWithPartitions(binder, parent);
+    out.push_back({child, parent, &key, catalog::SameColumnsIn(*parent, key.ref_columns, *table)});
     BindActionValues(binder, &out.back());
   }
   std::sort(out.begin(), out.end(), [](const ForeignKeyRule& a, const ForeignKeyRule& b) {
     return a.constraint->oid < b.constraint->oid;
   });
   return out;
+}
+
+// Adds the rules for changing a table by its name, and returns the tables that hold its rows.
+std::vector<TableId> AddNamedTable(Binder& binder, const catalog::TablePtr& table,
+                                   bool with_children, RuleSet* rules) {
+  const auto add = [&](const catalog::TablePtr& each) -> TableRules& {
+    if (!rules->contains(each->id)) rules->emplace(each->id, BindOwnRules(binder, each));
+    return rules->at(each->id);
+  };
+  TableRules& named = add(table);
+  if (named.bounds.empty()) named.bounds = BindPartitionChecks(binder, table);
+  if (!table->is_partitioned() && !(with_children && table->heads_family())) return {table->id};
+  named.family = BindFamily(binder, table);
+  std::vector<TableId> holders;
+  for (const FamilyMember& member : named.family->members) {
+    if (!member.table->is_partitioned()) holders.push_back(add(member.table).table->id);
+  }
+  return holders;
 }
 
 }  // namespace
@@ -197,14 +222,22 @@ sql::SqlResult<catalog::IndexExpressions> BindIndexExpressions(
 
 RuleSetPtr BindRules(Binder& binder, const catalog::TablePtr& table, bool updates, bool deletes) {
   auto rules = std::make_shared<RuleSet>();
-  rules->emplace(table->id, BindOwnRules(binder, table));
-  CheckReplicaIdentity(rules->at(table->id), updates, deletes);
   // A table, and whether its rows are deleted rather than updated.
   using Step = std::pair<TableId, bool>;
   std::vector<Step> pending;
-  if (updates) pending.emplace_back(table->id, false);
-  if (deletes) pending.emplace_back(table->id, true);
-  std::set<Step> seen;
+  std::set<Step> seen, seen_named;
+  const auto change = [&](const catalog::TablePtr& named, bool deleted, bool with_children) {
+    if (!seen_named.emplace(named->id, deleted).second) return;
+    for (const TableId holder : AddNamedTable(binder, named, with_children, rules.get())) {
+      pending.emplace_back(holder, deleted);
+      // A row that moves is deleted from its partition.
+      if (named->is_partitioned() && !deleted) pending.emplace_back(holder, true);
+    }
+  };
+  if (updates) change(table, false, true);
+  if (deletes) change(table, true, true);
+  if (!updates && !deletes) AddNamedTable(binder, table, false, rules.get());
+  CheckReplicaIdentity(rules->at(table->id), updates, deletes);
   while (!pending.empty()) {
     const Step step = pending.back();
     pending.pop_back();
@@ -215,10 +248,7 @@ RuleSetPtr BindRules(Binder& binder, const catalog::TablePtr& table, bool update
       const ForeignKeyAction action =
           step.second ? key.constraint->on_delete : key.constraint->on_update;
       if (action == ForeignKeyAction::kNoAction || action == ForeignKeyAction::kRestrict) continue;
-      if (!rules->contains(key.child->id)) {
-        rules->emplace(key.child->id, BindOwnRules(binder, key.child));
-      }
-      pending.emplace_back(key.child->id, step.second && action == ForeignKeyAction::kCascade);
+      change(key.child, step.second && action == ForeignKeyAction::kCascade, false);
     }
   }
   return rules;

@@ -11,6 +11,7 @@ class QueryWalker {
 
   void Walk(From* from) {
     for (const BoundColumn& column : from->columns) Made(column.id);
+    for (const BoundColumn& column : from->system_columns) Made(column.id);
     if (from->query != nullptr) Walk(from->query.get());
     for (SetCall& call : from->calls) Walk(&call.args);
     Walk(&from->depends_on);
@@ -170,6 +171,7 @@ void CollectColumns(Statement* statement, std::set<int>* out) {
 
 void DefinedColumns(const From& from, std::set<int>* out) {
   for (const BoundColumn& column : from.columns) out->insert(column.id);
+  for (const BoundColumn& column : from.system_columns) out->insert(column.id);
   if (from.left != nullptr) DefinedColumns(*from.left, out);
   if (from.right != nullptr) DefinedColumns(*from.right, out);
 }

@@ -204,7 +204,8 @@ sql::SqlResult<std::string> Definitions::Index(const catalog::TableDescriptor& t
               : sql::DisplayName({temporary ? "pg_temp" : table.schema, table.name, false});
   SQL_ASSIGN_OR_RETURN(const std::string body, IndexBody(table, index, false));
   return std::string(index.unique ? "CREATE UNIQUE INDEX " : "CREATE INDEX ") +
-         sql::QuoteIdentifier(index.name) + " ON " + target + " " + body;
+         sql::QuoteIdentifier(index.name) + (table.is_partitioned() ? " ON ONLY " : " ON ") +
+         target + " " + body;
 }
 
 sql::SqlResult<std::string> Definitions::IndexBody(const catalog::TableDescriptor& table,
@@ -269,6 +270,21 @@ sql::SqlResult<std::string> Definitions::Constraint(
   if (constraint.deferrable) text += " DEFERRABLE";
   if (constraint.initially_deferred) text += " INITIALLY DEFERRED";
   return constraint.validated ? text : text + " NOT VALID";
+}
+
+sql::SqlResult<std::string> Definitions::PartitionKey(const catalog::TableDescriptor& table) const {
+  using enum catalog::PartitionStrategy;
+  catalog::IndexDescriptor as_index;
+  if (table.partition_strategy == kHash) as_index.method = "hash";
+  std::string text;
+  for (const catalog::PartitionColumn& part : table.partition_key) {
+    const catalog::IndexColumn key{part.column,   false,       false,        part.expression_sql,
+                                   part.type_oid, part.typmod, part.opclass, part.collation};
+    SQL_ASSIGN_OR_RETURN(const std::string name, IndexKey(table, key));
+    text += (text.empty() ? "" : ", ") + name + IndexKeyOptions(table, as_index, key);
+  }
+  const catalog::PartitionStrategy strategy = table.partition_strategy;
+  return (strategy == kHash ? "HASH (" : (strategy == kList ? "LIST (" : "RANGE (")) + text + ")";
 }
 
 sql::SqlResult<std::string> Definitions::DomainCheck(const catalog::TypeDescriptor& domain,

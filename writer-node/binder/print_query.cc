@@ -342,6 +342,8 @@ void QueryPrinter::NameRelations(const parser::FromItem& item, const From& from)
     alias = base + "_" + std::to_string(n);
   }
   open_aliases_.push_back(aliases_[&from] = alias);
+  for (const BoundColumn& column : from.system_columns)
+    columns_[static_cast<uint32_t>(column.id)] = {alias, column.name};
   for (const BoundColumn& column : from.columns) {
     const auto id = static_cast<uint32_t>(column.id);
     const std::string& origin = binder_.origins_[id].text;
@@ -379,6 +381,7 @@ void QueryPrinter::PrintFrom(const parser::FromItem& item, const From& from) {
     // A WITH query of the same name would hide the bare name.
     const bool hidden = std::ranges::any_of(
         binder_.out_->ctes, [&own_name](const auto& cte) { return cte->name == own_name; });
+    if (static_cast<const parser::FromTable&>(item).table.only) out_ += "ONLY ";
     out_ += sql::DisplayName({table->schema, own_name, name && name->visible && !hidden});
   } else {
     own_name = static_cast<const parser::FromTable&>(item).table.name;

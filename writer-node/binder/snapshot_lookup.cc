@@ -1,5 +1,6 @@
 #include "writer-node/binder/snapshot_lookup.h"
 
+#include <charconv>
 #include <set>
 
 #include "common/sql/aggregates.h"
@@ -17,6 +18,7 @@
 #include "writer-node/binder/print_view.h"
 #include "writer-node/binder/view_keys.h"
 #include "writer-node/binder/view_target.h"
+#include "writer-node/catalog/partition_text.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/catalog/virtual_tables.h"
@@ -359,6 +361,14 @@ sql::SqlResult<OptionalText> SnapshotLookup::Definition(sql::DefinitionKind kind
     if (kind != sql::DefinitionKind::kIndex) return OptionalText();
     return Present(Definitions(session_, catalog, pretty).Index(table, *relation->index, column));
   }
+  if (kind == sql::DefinitionKind::kPartitionKey && table.is_partitioned()) {
+    return Present(Definitions(session_, catalog, pretty).PartitionKey(table));
+  }
+  if (kind == sql::DefinitionKind::kPartitionConstraint && table.is_partition()) {
+    const std::string condition = catalog::PartitionConstraintSql(*catalog, table);
+    if (condition.empty()) return OptionalText();
+    return Expression(catalog::MakeTree(catalog::TreeForm::kCondition, 0, condition), oid, pretty);
+  }
   if (kind == sql::DefinitionKind::kOwnedSequence)
     return OwnedSequenceName(*catalog, table, column);
   if (kind != sql::DefinitionKind::kView || table.view.sql.empty()) return OptionalText();
@@ -368,6 +378,15 @@ sql::SqlResult<OptionalText> SnapshotLookup::Definition(sql::DefinitionKind kind
 sql::SqlResult<OptionalText> SnapshotLookup::Expression(std::string_view tree, uint32_t relation,
                                                         bool pretty) {
   const catalog::SnapshotPtr catalog = snapshot_();
+  if (tree.starts_with(catalog::kBoundTreePrefix)) {
+    std::from_chars(tree.data() + catalog::kBoundTreePrefix.size(), tree.data() + tree.size(),
+                    relation);
+    const catalog::TablePtr partition = catalog->FindTableByOid(relation);
+    if (partition == nullptr || !partition->is_partition()) return OptionalText();
+    sql::IoContext io;
+    io.session = session_;
+    return OptionalText(catalog::PartitionBoundText(*catalog, *partition, io));
+  }
   const catalog::TablePtr table = catalog->FindTableByOid(relation);
   if (table == nullptr && relation != 0) return OptionalText();
   if (table != nullptr && tree.starts_with(catalog::kPolicyTreePrefix) &&

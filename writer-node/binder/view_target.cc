@@ -49,6 +49,7 @@ std::vector<ViewTarget::Column> ViewTarget::TakeBase(FromPtr table, BoundModify*
   modify->table = table_->view != nullptr ? table_->view : table_->table;
   modify->old_columns = table_row_;
   modify->new_columns = table_row_;
+  if (table_->family != nullptr) modify->table_oid = table_->system_columns[0].id;
   std::vector<Column> out;
   for (size_t i = 0; i < table_row_.size(); ++i) {
     out.push_back({sql::MakeColumn(static_cast<uint32_t>(table_row_[i].id), table_row_[i].type),

@@ -336,6 +336,10 @@ Status CheckTable(const TableDescriptor& t) {
   };
   bool ok = t.has_storage() ? check(t.primary) : t.primary.columns.empty();
   for (const IndexColumn& c : t.primary.columns) ok = ok && c.expression_sql.empty();
+  for (const PartitionColumn& c : t.partition_key)
+    ok = ok && (!c.column || t.ColumnPosition(c.column) >= 0);
+  ok = ok && t.is_partitioned() != t.partition_key.empty() &&
+       (!t.is_partition() || t.parents.size() == 1);
   for (const IndexDescriptor& index : t.secondary) ok = ok && check(index);
   return ok ? Status::Ok()
             : Corruption("catalog row of table " + t.name + ": an index without column");

@@ -7,6 +7,22 @@
 #include "writer-node/catalog/partition_map.h"
 
 namespace borealis::catalog {
+namespace {
+
+std::vector<TablePtr> FollowLinks(const CatalogSnapshot& catalog, const TableDescriptor& table,
+                                  std::vector<TableId> TableDescriptor::*links) {
+  std::vector<TablePtr> all;
+  std::set<TableId> seen;
+  for (size_t i = 0; i <= all.size(); ++i) {
+    for (const TableId id : (i == 0 ? table : *all[i - 1]).*links) {
+      TablePtr found = seen.insert(id).second ? catalog.FindTable(id) : nullptr;
+      if (found != nullptr) all.push_back(std::move(found));
+    }
+  }
+  return all;
+}
+
+}  // namespace
 
 std::vector<TablePtr> ChildrenOf(const CatalogSnapshot& catalog, const TableDescriptor& table) {
   std::vector<TablePtr> children;
@@ -18,25 +34,16 @@ std::vector<TablePtr> ChildrenOf(const CatalogSnapshot& catalog, const TableDesc
 }
 
 std::vector<TablePtr> DescendantsOf(const CatalogSnapshot& catalog, const TableDescriptor& table) {
-  std::vector<TablePtr> all = ChildrenOf(catalog, table);
-  std::set<TableId> seen(table.children.begin(), table.children.end());
-  for (size_t i = 0; i < all.size(); ++i) {
-    for (TablePtr& child : ChildrenOf(catalog, *all[i])) {
-      if (seen.insert(child->id).second) all.push_back(std::move(child));
-    }
-  }
-  return all;
+  return FollowLinks(catalog, table, &TableDescriptor::children);
+}
+
+std::vector<TablePtr> AncestorsOf(const CatalogSnapshot& catalog, const TableDescriptor& table) {
+  return FollowLinks(catalog, table, &TableDescriptor::parents);
 }
 
 std::vector<TablePtr> PartitionAncestorsOf(const CatalogSnapshot& catalog,
                                            const TableDescriptor& table) {
-  std::vector<TablePtr> ancestors;
-  for (const TableDescriptor* at = &table; at->is_partition(); at = ancestors.back().get()) {
-    TablePtr parent = catalog.FindTable(at->parents[0]);
-    if (parent == nullptr) break;
-    ancestors.push_back(std::move(parent));
-  }
-  return ancestors;
+  return table.is_partition() ? AncestorsOf(catalog, table) : std::vector<TablePtr>();
 }
 
 std::vector<TablePtr> LeavesOf(const CatalogSnapshot& catalog, const TablePtr& table) {

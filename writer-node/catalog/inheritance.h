@@ -17,6 +17,8 @@ namespace borealis::catalog {
 std::vector<TablePtr> ChildrenOf(const CatalogSnapshot& catalog, const TableDescriptor& table);
 // Returns all tables below `table`, level by level, each once.
 std::vector<TablePtr> DescendantsOf(const CatalogSnapshot& catalog, const TableDescriptor& table);
+// Returns all tables above `table`, level by level, each once.
+std::vector<TablePtr> AncestorsOf(const CatalogSnapshot& catalog, const TableDescriptor& table);
 // Returns the partitioned tables above a partition, its parent first; none for any other table.
 std::vector<TablePtr> PartitionAncestorsOf(const CatalogSnapshot& catalog,
                                            const TableDescriptor& table);

@@ -47,6 +47,7 @@ void PgTrigger(RowMaker& rows) {
           .Int("oid", trigger.oid)
           .Int("tgrelid", table.oid)
           .Str("tgname", trigger.name)
+          .Int("tgparentid", trigger.parent)
           .Int("tgfoid", trigger.function);
       rows.Int("tgtype", trigger.type)
           .Char("tgenabled", trigger.enabled)

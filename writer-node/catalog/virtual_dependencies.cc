@@ -51,6 +51,7 @@ void DependOnCollation(RowMaker& rows, const Address& object, Oid collation) {
 void AddIndexDependencies(RowMaker& rows, const TableDescriptor& table,
                           const IndexDescriptor& index) {
   const Address self{ObjectClass::kRelation, index.oid};
+  if (index.parent != 0) Depend(rows, self, {ObjectClass::kRelation, index.parent}, 'P');
   if (const ConstraintDescriptor* constraint = table.ConstraintOf(index.id)) {
     Depend(rows, self, {ObjectClass::kConstraint, constraint->oid}, 'i');
     return;
@@ -71,6 +72,8 @@ void AddIndexDependencies(RowMaker& rows, const TableDescriptor& table,
 void AddConstraintDependencies(RowMaker& rows, const TableDescriptor& table,
                                const ConstraintDescriptor& constraint) {
   const Address self{ObjectClass::kConstraint, constraint.oid};
+  if (constraint.parent != 0)
+    Depend(rows, self, {ObjectClass::kConstraint, constraint.parent}, 'P');
   for (const ColumnId id : constraint.columns) Depend(rows, self, ColumnAddress(table, id), 'a');
   if (constraint.columns.empty()) Depend(rows, self, {ObjectClass::kRelation, table.oid}, 'a');
   DependOnTree(rows, self, MakeTree(TreeForm::kCondition, 0, constraint.check_sql), table.oid, 'n');
@@ -115,6 +118,15 @@ void AddTableDependencies(RowMaker& rows, const TableDescriptor& table) {
   Depend(rows, composite ? row_type : self, {ObjectClass::kSchema, table.schema_oid}, 'n');
   Depend(rows, composite ? self : row_type, composite ? row_type : self, 'i');
   Depend(rows, {ObjectClass::kType, table.RowArrayOid()}, row_type, 'i');
+  for (const TableId id : table.parents) {
+    const TablePtr parent = rows.catalog().FindTable(id);
+    if (parent == nullptr) continue;
+    Depend(rows, self, {ObjectClass::kRelation, parent->oid}, table.is_partition() ? 'a' : 'n');
+  }
+  for (const PartitionColumn& part : table.partition_key) {
+    DependOnTree(rows, self, MakeTree(TreeForm::kList, 0, part.expression_sql), table.oid, 0);
+    DependOnCollation(rows, self, part.collation);
+  }
   for (const ColumnDescriptor& column : VisibleColumns(table)) {
     const Address address = ColumnAddress(table, column.id);
     Depend(rows, address, {ObjectClass::kType, column.type_oid}, 'n');

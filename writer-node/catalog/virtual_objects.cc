@@ -122,6 +122,7 @@ RelationEntry EntryOf(const TableDescriptor& table, const IndexDescriptor* index
   if (index == nullptr) {
     entry.kind = RelationKindOf(table);
   } else {
+    if (table.is_partitioned()) entry.kind = 'I';
     entry.oid = index->oid;
     entry.name = index->name;
   }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "common/sql/session_context.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/virtual_schema.h"
 
 namespace borealis::catalog {
@@ -26,8 +27,11 @@ void SetTableClass(RowMaker& rows, const TableDescriptor& table, char kind) {
             !table.triggers.empty() || HasForeignKeyTriggers(rows.catalog(), table));
   rows.Bool("relrowsecurity", table.row_security)
       .Bool("relforcerowsecurity", table.force_row_security);
+  rows.Bool("relhassubclass", !table.children.empty()).Bool("relispartition", table.is_partition());
+  if (table.is_partition())
+    rows.Str("relpartbound", std::string(kBoundTreePrefix) + std::to_string(table.oid));
   rows.Bool("relispopulated", table.view.populated);
-  if (stored && !table.is_virtual) rows.Char("relreplident", table.replica_identity);
+  if (table.has_storage() && !table.is_virtual) rows.Char("relreplident", table.replica_identity);
   rows.Options("reloptions", table.options);
   if (kind != 'c') rows.Privileges("relacl", table.acl);
 }
@@ -46,6 +50,13 @@ void PgClass(RowMaker& rows) {
     rows.Int("relpages", estimate.pages);
     if (const IndexDescriptor* index = relation.index) {
       rows.Int("relam", AccessMethodOid(index->method)).Options("reloptions", index->options);
+      const auto attached = [index](const TablePtr& partition) {
+        return AttachedIndex(*partition, index->oid) != nullptr;
+      };
+      rows.Bool("relhassubclass",
+                std::ranges::any_of(ChildrenOf(rows.catalog(), *relation.table), attached));
+      rows.Bool("relispartition", index->parent != 0);
+      if (relation.kind == 'I') rows.Int("relfilenode", 0);
       rows.Count("relnatts", index->columns.size() + index->included.size());
     } else if (relation.sequence != nullptr) {
       rows.Count("relnatts", std::size(kSequenceColumns));
@@ -84,6 +95,8 @@ void AddTableAttributes(RowMaker& rows, const TableDescriptor& table) {
   for (const ColumnDescriptor& column : VisibleColumns(table)) {
     add_dropped();
     AddAttribute(rows, table.oid, column, number++);
+    const int parents = InheritCount(rows.catalog(), table, column);
+    rows.Int("attinhcount", parents).Bool("attislocal", column.local || parents == 0);
   }
   add_dropped();
 }
@@ -190,7 +203,12 @@ void AddTableConstraint(RowMaker& rows, const TableDescriptor& table,
   rows.Int("conrelid", table.oid).Ints("conkey", AttNums(table, constraint.columns));
   rows.Bool("condeferrable", constraint.deferrable).Bool("convalidated", constraint.validated);
   rows.Bool("condeferred", constraint.initially_deferred);
-  rows.Bool("connoinherit", constraint.type != ConstraintType::kCheck || constraint.no_inherit);
+  const int parents = InheritCount(rows.catalog(), table, constraint);
+  rows.Int("conparentid", constraint.parent).Int("coninhcount", parents);
+  rows.Bool("conislocal", constraint.local || parents == 0);
+  const bool passed_on = constraint.type == ConstraintType::kCheck ||
+                         (foreign && table.is_partitioned()) || parents > 0;
+  rows.Bool("connoinherit", !passed_on || constraint.no_inherit);
   if (constraint.type == ConstraintType::kCheck) {
     rows.Str("conbin", MakeTree(TreeForm::kCondition, 0, constraint.check_sql));
     return;
@@ -259,7 +277,7 @@ void PgSequences(RowMaker& rows) {
 
 void PgTables(RowMaker& rows) {
   ForEachTable(rows, "", "tablename", [&rows](const TableDescriptor& table) {
-    if (RelationKindOf(table) != 'r') return;
+    if (RelationKindOf(table) != 'r' && !table.is_partitioned()) return;
     rows.Add().Str("schemaname", table.schema).Str("tablename", table.name);
     rows.Str("tableowner", rows.RoleName(table.owner));
     rows.Bool("hasindexes", !VisibleIndexes(table).empty()).Bool("hasrules", false);

@@ -79,10 +79,10 @@ struct VirtualRegistry {
     AddShapes(InformationSchemaShapes(), kInformationSchemaOid, true);
     for (const auto& [oid, entry] : by_oid) all.push_back(entry->table);
     AddShapes(kBorealisShapes, kBorealisSchemaOid, true);
-    for (const auto family :
-         {RelationSources, TypeSources, RoutineSources, AccessSources, DependencySources,
-          ActivitySources, LockSources, ReplicationSources, InformationTableSources, CodeSources,
-          InformationConstraintSources, InformationPrivilegeSources}) {
+    for (const auto family : {RelationSources, PartitionSources, TypeSources, RoutineSources,
+                              AccessSources, DependencySources, ActivitySources, LockSources,
+                              ReplicationSources, InformationTableSources, CodeSources,
+                              InformationConstraintSources, InformationPrivilegeSources}) {
       for (const VirtualSource& source : family()) by_name.at(source.name).source = source;
     }
   }
@@ -138,6 +138,7 @@ const std::vector<TablePtr>& VirtualTables() {
 }
 
 char RelationKindOf(const TableDescriptor& table) {
+  if (table.is_partitioned()) return 'p';
   if (!table.is_virtual) return static_cast<char>(table.kind);
   return Registered().by_oid.at(table.oid)->view ? 'v' : 'r';
 }

@@ -96,6 +96,15 @@ SqlStatus AddColumn(Context& c, TableDescriptor* table, const parser::AlterComma
   return AddConstraints(c, table, std::move(clauses), false);
 }
 
+SqlStatus AddInheritedColumn(Context& c, TableDescriptor* table,
+                             const ColumnDescriptor& of_parent) {
+  SQL_RETURN_IF_ERROR(c.RequireOwner({c.catalog().FindTable(table->id), {}, nullptr}));
+  SQL_RETURN_IF_ERROR(CheckRowTypeIsNotStored(c, *table));
+  const TableDescriptor old = *table;
+  SQL_RETURN_IF_ERROR(AppendInheritedColumn(table, of_parent).status());
+  return FillNewColumn(c, old, table, of_parent.name);
+}
+
 SqlStatus SetColumnDefault(Context& c, TableDescriptor* table,
                            const parser::AlterCommand& command) {
   SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column, RequireColumn(table, command.name));

@@ -21,9 +21,13 @@ AlterFunction DropExpression;
 AlterFunction SetStatistics;
 AlterFunction SetStorage;
 
-// Runs all ALTER COLUMN ... TYPE commands of a statement in one pass over the rows, and stores the
-// table. Their USING expressions read `original`, the table as it was before the statement.
-SqlStatus AlterColumnTypes(Context& c, const TableDescriptor& original,
+// Adds a column that a parent has gained, and gives the rows their values for it.
+SqlStatus AddInheritedColumn(Context& c, TableDescriptor* table, const ColumnDescriptor& of_parent);
+
+// Runs all ALTER COLUMN ... TYPE commands of a statement in one pass over the rows of each table,
+// and stores the tables. Their USING expressions read `originals`: the named table and those below
+// it, as they were before the statement.
+SqlStatus AlterColumnTypes(Context& c, const std::vector<TablePtr>& originals,
                            const std::vector<const parser::AlterCommand*>& commands);
 
 // Fails with 0A000 if an index or a stored column holds rows of the relation: they are stored by

@@ -2,14 +2,17 @@
 #include <algorithm>
 #include <string_view>
 
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/sql_types.h"
 #include "writer-node/ddl/alter_column.h"
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/online.h"
 #include "writer-node/ddl/options.h"
+#include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/tables.h"
 #include "writer-node/executor/deferred.h"
@@ -21,8 +24,11 @@ using parser::AlterAction;
 using parser::AlterCommand;
 
 // Drops a part of the table with what depends on it, and reloads `table`.
-SqlStatus DropPart(Context& c, TableDescriptor* table, const Object& part, bool cascade) {
-  SQL_RETURN_IF_ERROR(DropObjects(c, {part}, cascade));
+SqlStatus DropPart(Context& c, TableDescriptor* table, const Object& part,
+                   const AlterCommand& command) {
+  SQL_ASSIGN_OR_RETURN(std::vector<Object> parts, InheritedPartsToDrop(c, *table, command));
+  parts.insert(parts.begin(), part);
+  SQL_RETURN_IF_ERROR(DropObjects(c, parts, command.cascade));
   SQL_ASSIGN_OR_RETURN(*table, c.Edit(table->id));
   return {};
 }
@@ -36,8 +42,7 @@ SqlStatus SkipOrFail(Context& c, const SqlStatus& missing, bool if_exists) {
 SqlStatus DropColumn(Context& c, TableDescriptor* table, const AlterCommand& command) {
   const auto column = RequireColumn(table, command.name);
   if (!column.ok()) return SkipOrFail(c, column.status(), command.if_exists);
-  return DropPart(c, table, {Object::Kind::kColumn, table->oid, (*column)->id.value()},
-                  command.cascade);
+  return DropPart(c, table, {Object::Kind::kColumn, table->oid, (*column)->id.value()}, command);
 }
 
 SqlStatus DropConstraint(Context& c, TableDescriptor* table, const AlterCommand& command) {
@@ -46,8 +51,7 @@ SqlStatus DropConstraint(Context& c, TableDescriptor* table, const AlterCommand&
   if (const TablePtr parent = c.catalog().FindTable((*found)->ref_table)) {
     SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *parent, "ALTER TABLE"));
   }
-  return DropPart(c, table, {Object::Kind::kConstraint, table->oid, (*found)->oid},
-                  command.cascade);
+  return DropPart(c, table, {Object::Kind::kConstraint, table->oid, (*found)->oid}, command);
 }
 
 SqlStatus AddTableConstraint(Context& c, TableDescriptor* table, const AlterCommand& command) {
@@ -219,6 +223,11 @@ constexpr CommandRule kCommandRules[] = {
     {AlterAction::kTriggerState, "ENABLE TRIGGER", "r", 6, SetTriggerState},
     {AlterAction::kRowSecurity, "ENABLE ROW SECURITY", "r", 6, SetRowSecurity},
     {AlterAction::kForceRowSecurity, "FORCE ROW SECURITY", "r", 6, SetRowSecurity},
+    {AlterAction::kInherit, "INHERIT", "r", 6, AddParent},
+    {AlterAction::kNoInherit, "NO INHERIT", "r", 6, RemoveParent},
+    {AlterAction::kAttachPartition, "ATTACH PARTITION", "r", 6, AttachPartition},
+    {AlterAction::kDetachPartition, "DETACH PARTITION", "r", 6, DetachPartition},
+    {AlterAction::kFinalizeDetach, "DETACH PARTITION ... FINALIZE", "r", 6, FinalizeDetach},
     {AlterAction::kAlreadySo, "SET", "rm", 6, nullptr},
 };
 
@@ -263,6 +272,8 @@ SqlStatus AlterSequenceRelation(Context& c, const Relation& relation, const Alte
 
 SqlStatus AlterIndexRelation(Context& c, const Relation& relation, const AlterCommand& command) {
   if (command.action == AlterAction::kAlreadySo) return {};
+  if (command.action == AlterAction::kAttachPartition)
+    return AttachIndex(c, relation, command.other);
   if (command.action == AlterAction::kOwner) {
     SQL_ASSIGN_OR_RETURN(const Oid owner, c.FindOwner(command.owner));
     if (owner != relation.table->owner) {
@@ -309,8 +320,23 @@ SqlStatus RunCommand(Context& c, const Relation& relation, const AlterCommand& c
   }
   if (rule.run == nullptr) return {};
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(relation.table->id));
+  const TablePtr before = c.catalog().FindTable(table.id);
+  SQL_RETURN_IF_ERROR(CheckAlterKeepsFamily(c, table, command));
   SQL_RETURN_IF_ERROR(rule.run(c, &table, command));
-  return c.Put(&table);
+  SQL_RETURN_IF_ERROR(CheckPartitionedTable(table));
+  if (command.only) SQL_RETURN_IF_ERROR(KeepToParent(c, *before, &table));
+  SQL_RETURN_IF_ERROR(c.Put(&table));
+  return AlterChildren(c, *before, command, rule.run);
+}
+
+// `originals` are the table and those below it, as they were before the statement.
+SqlStatus RunRetypes(Context& c, const std::vector<TablePtr>& originals,
+                     const std::vector<const AlterCommand*>& commands) {
+  for (const AlterCommand* command : commands) {
+    SQL_RETURN_IF_ERROR(
+        CheckAlterKeepsFamily(c, *c.catalog().FindTable(originals[0]->id), *command));
+  }
+  return AlterColumnTypes(c, originals, commands);
 }
 
 }  // namespace
@@ -333,10 +359,14 @@ SqlStatus AlterTable(Context& c, const parser::AlterTableStmt& statement) {
   std::erase_if(retypes, [](const AlterCommand* command) {
     return command->action != AlterAction::kAlterType;
   });
+  std::vector<TablePtr> originals;
+  if (relation.table != nullptr && !retypes.empty())
+    originals = catalog::DescendantsOf(c.catalog(), *relation.table);
+  originals.insert(originals.begin(), relation.table);
   for (const AlterCommand* command : commands) {
     SQL_RETURN_IF_ERROR(RunCommand(c, relation, *command));
     if (!retypes.empty() && command == retypes.front()) {
-      SQL_RETURN_IF_ERROR(AlterColumnTypes(c, *relation.table, retypes));
+      SQL_RETURN_IF_ERROR(RunRetypes(c, originals, retypes));
     }
     SQL_RETURN_IF_ERROR(CheckNestingAfter(c, relation, *command));
   }

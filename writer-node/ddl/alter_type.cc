@@ -146,10 +146,10 @@ SqlResult<sql::ExprPtr> RetypeColumn(Context& c, const TableDescriptor& original
   return conversion;
 }
 
-}  // namespace
-
-SqlStatus AlterColumnTypes(Context& c, const TableDescriptor& original,
-                           const std::vector<const parser::AlterCommand*>& commands) {
+// Returns the columns whose values it has converted.
+SqlResult<std::set<ColumnId>> RetypeTable(
+    Context& c, const TableDescriptor& original,
+    const std::vector<const parser::AlterCommand*>& commands) {
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(original.id));
   std::set<ColumnId> retyped;
   NewValues conversions;
@@ -157,7 +157,7 @@ SqlStatus AlterColumnTypes(Context& c, const TableDescriptor& original,
     SQL_ASSIGN_OR_RETURN(sql::ExprPtr conversion, RetypeColumn(c, original, &table, *command));
     const ColumnId id = table.FindColumn(command->name)->id;
     if (!retyped.insert(id).second) {
-      return {"0A000", "cannot alter type of column " + Quoted(command->name) + " twice"};
+      return SqlStatus("0A000", "cannot alter type of column " + Quoted(command->name) + " twice");
     }
     if (conversion != nullptr) conversions[id] = std::move(conversion);
   }
@@ -171,9 +171,25 @@ SqlStatus AlterColumnTypes(Context& c, const TableDescriptor& original,
     SQL_RETURN_IF_ERROR(c.Translate(c.store().RemoveStatistics(table.id)));
   }
   SQL_RETURN_IF_ERROR(c.Put(&table));
-  for (const ColumnId id : retyped) {
-    SQL_RETURN_IF_ERROR(
-        RecheckConstraints(c, table, *table.FindColumn(id), conversions.contains(id)));
+  std::erase_if(retyped, [&conversions](ColumnId id) { return !conversions.contains(id); });
+  return retyped;
+}
+
+}  // namespace
+
+SqlStatus AlterColumnTypes(Context& c, const std::vector<TablePtr>& originals,
+                           const std::vector<const parser::AlterCommand*>& commands) {
+  std::vector<std::set<ColumnId>> converted;
+  for (const TablePtr& original : originals) {
+    SQL_ASSIGN_OR_RETURN(converted.emplace_back(), RetypeTable(c, *original, commands));
+  }
+  // Only now do the rows of all partitions have the types that a foreign key looks them up by.
+  for (size_t i = 0; i < originals.size(); ++i) {
+    const TablePtr table = c.catalog().FindTable(originals[i]->id);
+    for (const parser::AlterCommand* command : commands) {
+      const ColumnDescriptor& column = *table->FindColumn(command->name);
+      SQL_RETURN_IF_ERROR(RecheckConstraints(c, *table, column, converted[i].contains(column.id)));
+    }
   }
   return {};
 }

@@ -108,6 +108,8 @@ class CodeDependentFinder {
         add_if_calls(column.default_sql, t, 0, {kDefault, t->oid, column.id.value()});
         add_if_calls(column.generated_sql, t, 0, {kColumn, t->oid, column.id.value()});
       }
+      for (const catalog::PartitionColumn& part : t->partition_key)
+        add_if_calls(part.expression_sql, t, 0, {kRelation, t->oid});
       for (const ConstraintDescriptor& check : t->constraints)
         add_if_calls(check.check_sql, t, 0, {kConstraint, t->oid, check.oid});
       for (const TriggerDescriptor& trigger : t->triggers)

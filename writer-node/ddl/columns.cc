@@ -69,6 +69,26 @@ SqlStatus MakeSerial(Context& c, const TableDescriptor& table, ColumnDescriptor*
   return {};
 }
 
+SqlStatus ApplyColumnClauses(Context& c, const TableDescriptor& table,
+                             const parser::ColumnDef& definition, ColumnDescriptor* column,
+                             std::vector<ConstraintClause>* clauses) {
+  for (const ConstraintDef& clause : definition.constraints) {
+    if (clause.kind == ConstraintKind::kNotNull) {
+      column->not_null = true;
+    } else if (clause.kind == ConstraintKind::kDefault) {
+      SQL_ASSIGN_OR_RETURN(column->default_sql,
+                           StoreDefault(c, *clause.expr, column->name, column->type()));
+    } else if (clause.kind == ConstraintKind::kIdentity) {
+      SQL_RETURN_IF_ERROR(CreateColumnSequence(c, table, column, clause.sequence));
+      column->identity = clause.identity_always ? 'a' : 'd';
+      column->not_null = true;
+    } else if (clause.kind != ConstraintKind::kNull && clause.kind != ConstraintKind::kGenerated) {
+      clauses->push_back({&clause, {column->name}});
+    }
+  }
+  return {};
+}
+
 // Returns how deeply user-defined types are nested in `type`, and enters each of them in `seen`,
 // so that one which occurs often is visited once.
 int MeasureNesting(const sql::Type& type, std::map<Oid, int>* seen) {
@@ -182,20 +202,39 @@ SqlStatus DefineColumn(Context& c, TableDescriptor* table, const parser::ColumnD
   SQL_RETURN_IF_ERROR(CheckClauses(c, *table, definition));
   SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column, AppendColumn(table, definition.name, type));
   if (serial) SQL_RETURN_IF_ERROR(MakeSerial(c, *table, column));
+  return ApplyColumnClauses(c, *table, definition, column, clauses);
+}
+
+SqlResult<ColumnDescriptor*> AppendInheritedColumn(TableDescriptor* table,
+                                                   const ColumnDescriptor& of_parent) {
+  SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column,
+                       AppendColumn(table, of_parent.name, of_parent.type()));
+  column->local = false;
+  column->not_null = of_parent.not_null;
+  column->default_sql = of_parent.default_sql;
+  column->generated_sql = of_parent.generated_sql;
+  column->storage = of_parent.storage;
+  return column;
+}
+
+SqlStatus DefinePartitionColumn(Context& c, TableDescriptor* table,
+                                const parser::ColumnDef& definition,
+                                std::vector<ConstraintClause>* clauses) {
+  const auto column = RequireColumn(table, definition.name);
+  if (!column.ok()) return {"42703", "column " + Quoted(definition.name) + " does not exist"};
   for (const ConstraintDef& clause : definition.constraints) {
-    if (clause.kind == ConstraintKind::kNotNull) {
-      column->not_null = true;
-    } else if (clause.kind == ConstraintKind::kDefault) {
-      SQL_ASSIGN_OR_RETURN(column->default_sql, StoreDefault(c, *clause.expr, column->name, type));
-    } else if (clause.kind == ConstraintKind::kIdentity) {
-      SQL_RETURN_IF_ERROR(CreateColumnSequence(c, *table, column, clause.sequence));
-      column->identity = clause.identity_always ? 'a' : 'd';
-      column->not_null = true;
-    } else if (clause.kind != ConstraintKind::kNull && clause.kind != ConstraintKind::kGenerated) {
-      clauses->push_back({&clause, {column->name}});
+    if (clause.kind == ConstraintKind::kIdentity || clause.kind == ConstraintKind::kGenerated) {
+      return {"0A000",
+              std::string(clause.kind == ConstraintKind::kIdentity ? "identity" : "generated") +
+                  " columns are not supported on partitions"};
+    }
+    if (clause.kind == ConstraintKind::kDefault && !(*column)->generated_sql.empty()) {
+      return {"42611", "column " + Quoted(definition.name) +
+                           " inherits from generated column but specifies default"};
     }
   }
-  return {};
+  SQL_RETURN_IF_ERROR(CheckClauses(c, *table, definition));
+  return ApplyColumnClauses(c, *table, definition, *column, clauses);
 }
 
 SqlStatus DefineGenerated(Context& c, TableDescriptor* table,

@@ -21,9 +21,16 @@ SqlStatus CheckColumnType(const TableDescriptor& table, const std::string& colum
 SqlResult<ColumnDescriptor*> AppendColumn(TableDescriptor* table, const std::string& name,
                                           const sql::Type& type);
 
+// Appends a parent's column, with what a child inherits of it.
+SqlResult<ColumnDescriptor*> AppendInheritedColumn(TableDescriptor* table,
+                                                   const ColumnDescriptor& of_parent);
 // Appends a column with its default, identity and NOT NULL. Its other constraints go to `clauses`.
 SqlStatus DefineColumn(Context& c, TableDescriptor* table, const parser::ColumnDef& definition,
                        std::vector<ConstraintClause>* clauses);
+// Does the same for a column that a new partition has inherited, and names without a type.
+SqlStatus DefinePartitionColumn(Context& c, TableDescriptor* table,
+                                const parser::ColumnDef& definition,
+                                std::vector<ConstraintClause>* clauses);
 // Stores the generation expressions of the definitions. Requires that the table has all columns.
 SqlStatus DefineGenerated(Context& c, TableDescriptor* table,
                           const std::vector<const parser::ColumnDef*>& definitions);

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <optional>
 
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/foreign_keys.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/options.h"
 #include "writer-node/ddl/rows.h"
 
@@ -31,13 +33,11 @@ SqlStatus AddCheck(Context& c, TableDescriptor* table, const ConstraintDef& defi
     check.name = ChooseName(table->name, column, "check", [&](const std::string& name) {
       return table->FindConstraint(name) != nullptr;
     });
-  } else if (is_new && table->FindConstraint(check.name) != nullptr) {
+  } else if (const auto* other = table->FindConstraint(check.name);
+             is_new && other != nullptr && other->local) {
     return {"42710", "check constraint " + Quoted(check.name) + " already exists"};
   }
-  SQL_RETURN_IF_ERROR(CheckConstraintNameIsFree(*table, check.name));
-  if (!is_new && check.validated) SQL_RETURN_IF_ERROR(ValidateCheck(c, *table, check));
-  table->constraints.push_back(std::move(check));
-  return {};
+  return AddOrMergeCheck(c, table, std::move(check), is_new);
 }
 
 // Returns the index that a PRIMARY KEY or UNIQUE clause asks for.
@@ -240,6 +240,55 @@ SqlStatus AddKeyConstraint(Context& c, TableDescriptor* table, IndexDescriptor i
   table->primary = std::move(index);
   // The rows move to the new key, and the other indexes, whose entries end in it, are built anew.
   return is_new ? SqlStatus() : RewriteTable(c, old, table);
+}
+
+SqlResult<IndexId> AddIndexLike(Context& c, const TableDescriptor& source, IndexDescriptor index,
+                                TableDescriptor* table, bool is_new) {
+  const ConstraintDescriptor* constraint = source.ConstraintOf(index.id);
+  index.id = IndexId();
+  index.oid = index.parent = 0;
+  index.name.clear();
+  index.clustered = false;
+  for (IndexColumn& key : index.columns) {
+    if (key.column) key.column = catalog::SameColumnsIn(source, {key.column}, *table)[0];
+  }
+  index.included = catalog::SameColumnsIn(source, index.included, *table);
+  if (constraint != nullptr) {
+    SQL_RETURN_IF_ERROR(
+        AddKeyConstraint(c, table, std::move(index), constraint->initially_deferred, is_new));
+    return table->constraints.back().index;
+  }
+  index.id = NextIndexId(table);
+  index.name = ChooseIndexName(c, *table, index, "idx");
+  table->secondary.push_back(std::move(index));
+  if (!is_new) SQL_RETURN_IF_ERROR(FillIndex(c, *table, table->secondary.back()));
+  return table->secondary.back().id;
+}
+
+SqlStatus AddOrMergeCheck(Context& c, TableDescriptor* table, ConstraintDescriptor check,
+                          bool is_new) {
+  const auto other = std::ranges::find(table->constraints, check.name, &ConstraintDescriptor::name);
+  if (other == table->constraints.end()) {
+    if (!is_new && check.validated) SQL_RETURN_IF_ERROR(ValidateCheck(c, *table, check));
+    table->constraints.push_back(std::move(check));
+    return {};
+  }
+  const bool may_merge = other->type == ConstraintType::kCheck &&
+                         (!check.local || (!other->local && !table->is_partition()));
+  SQL_ASSIGN_OR_RETURN(const bool same,
+                       IsSameExpression(c, *table, other->check_sql, check.check_sql));
+  if (!may_merge || !same) return CheckConstraintNameIsFree(*table, check.name);
+  const char* conflict = nullptr;
+  if (check.validated && !other->validated) conflict = "NOT VALID";
+  if (check.no_inherit) conflict = "inherited";
+  if (other->no_inherit) conflict = "non-inherited";
+  if (conflict != nullptr) {
+    return {"42P17", "constraint " + Quoted(check.name) + " conflicts with " + conflict +
+                         " constraint on relation " + Quoted(table->name)};
+  }
+  c.Notice("00000", "merging constraint " + Quoted(check.name) + " with inherited definition");
+  other->local = (other->local || check.local) && !table->is_partition();
+  return {};
 }
 
 SqlStatus AddConstraints(Context& c, TableDescriptor* table, std::vector<ConstraintClause> clauses,

@@ -24,6 +24,13 @@ SqlStatus AddConstraints(Context& c, TableDescriptor* table, std::vector<Constra
 SqlStatus AddKeyConstraint(Context& c, TableDescriptor* table, IndexDescriptor index,
                            bool initially_deferred, bool is_new);
 
+// Adds an index with the definition of one of `source`, and its constraint if it has one.
+SqlResult<IndexId> AddIndexLike(Context& c, const TableDescriptor& source, IndexDescriptor index,
+                                TableDescriptor* table, bool is_new);
+// Adds a check constraint, or merges it with an equal one if one of the two is inherited.
+SqlStatus AddOrMergeCheck(Context& c, TableDescriptor* table, ConstraintDescriptor check,
+                          bool is_new);
+
 // Returns the constraint of that name; 42704 if there is none.
 SqlResult<ConstraintDescriptor*> RequireConstraint(TableDescriptor* table, const std::string& name);
 // Fails with 42710 if the table has a constraint of that name.

@@ -4,7 +4,9 @@
 
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/options.h"
+#include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/sequences.h"
 #include "writer-node/ddl/tables.h"
 
@@ -53,34 +55,20 @@ SqlResult<LikeSource> CopyColumns(Context& c, const parser::LikeClause& like,
 
 SqlStatus CopyIndex(Context& c, const LikeSource& source, IndexDescriptor index,
                     TableDescriptor* table) {
-  const ConstraintDescriptor* constraint = source.table->ConstraintOf(index.id);
-  index.id = IndexId();
-  index.oid = 0;
-  index.name.clear();
-  index.clustered = false;
   if (!source.clause->comments) index.comment.clear();
-  for (IndexColumn& key : index.columns) {
-    if (key.column) key.column = source.copies.at(key.column);
-  }
-  source.Translate(&index.included);
-  if (constraint != nullptr) {
-    return AddKeyConstraint(c, table, std::move(index), constraint->initially_deferred, true);
-  }
-  index.id = NextIndexId(table);
-  index.name = ChooseIndexName(c, *table, index, "idx");
-  table->secondary.push_back(std::move(index));
-  return {};
+  if (source.table->is_partitioned()) index.state = catalog::IndexState::kPublic;
+  return AddIndexLike(c, *source.table, std::move(index), table, /*is_new=*/true).status();
 }
 
 SqlStatus CopyConstraints(Context& c, const LikeSource& source, TableDescriptor* table) {
   for (ConstraintDescriptor check : source.table->constraints) {
     if (!source.clause->constraints || check.type != ConstraintType::kCheck) continue;
-    SQL_RETURN_IF_ERROR(CheckConstraintNameIsFree(*table, check.name));
     check.oid = 0;
+    check.local = true;
     check.validated = true;
     if (!source.clause->comments) check.comment.clear();
     source.Translate(&check.columns);
-    table->constraints.push_back(std::move(check));
+    SQL_RETURN_IF_ERROR(AddOrMergeCheck(c, table, std::move(check), /*is_new=*/true));
   }
   if (!source.clause->indexes) return {};
   if (source.table->has_primary_key()) {
@@ -88,6 +76,42 @@ SqlStatus CopyConstraints(Context& c, const LikeSource& source, TableDescriptor*
   }
   for (const IndexDescriptor& index : source.table->secondary) {
     SQL_RETURN_IF_ERROR(CopyIndex(c, source, index, table));
+  }
+  return {};
+}
+
+// Returns the LIKE clauses, whose constraints are still to be copied.
+SqlResult<std::vector<LikeSource>> DefineColumns(Context& c,
+                                                 const parser::CreateTableStmt& statement,
+                                                 const std::vector<TablePtr>& parents,
+                                                 TableDescriptor* table,
+                                                 std::vector<ConstraintClause>* clauses) {
+  std::vector<const parser::ColumnDef*> definitions;
+  std::vector<LikeSource> sources;
+  for (size_t i = 0; i <= statement.columns.size(); ++i) {
+    for (const parser::LikeClause& like : statement.likes) {
+      if (like.position != i) continue;
+      SQL_ASSIGN_OR_RETURN(LikeSource source, CopyColumns(c, like, table));
+      sources.push_back(std::move(source));
+    }
+    if (i == statement.columns.size()) break;
+    definitions.push_back(&statement.columns[i]);
+    SQL_RETURN_IF_ERROR(DefineColumn(c, table, statement.columns[i], clauses));
+  }
+  SQL_RETURN_IF_ERROR(InheritColumns(c, statement, parents, table));
+  SQL_RETURN_IF_ERROR(DefineGenerated(c, table, definitions));
+  return sources;
+}
+
+SqlStatus DefineColumnsOfPartition(Context& c, const parser::CreateTableStmt& statement,
+                                   const std::vector<TablePtr>& parents, TableDescriptor* table,
+                                   std::vector<ConstraintClause>* clauses) {
+  SQL_RETURN_IF_ERROR(InheritColumns(c, statement, parents, table));
+  for (const parser::ColumnDef& definition : statement.columns) {
+    if (std::ranges::count(statement.columns, definition.name, &parser::ColumnDef::name) > 1) {
+      return {"42701", "column " + Quoted(definition.name) + " specified more than once"};
+    }
+    SQL_RETURN_IF_ERROR(DefinePartitionColumn(c, table, definition, clauses));
   }
   return {};
 }
@@ -132,19 +156,16 @@ SqlStatus CreateTable(Context& c, const parser::CreateTableStmt& statement) {
   SQL_RETURN_IF_ERROR(SetOnCommit(c, statement.on_commit, &table));
   SQL_RETURN_IF_ERROR(SetOptions("table", statement.options, &table.options));
   std::vector<ConstraintClause> clauses;
-  std::vector<const parser::ColumnDef*> definitions;
+  SQL_ASSIGN_OR_RETURN(const std::vector<TablePtr> parents, OpenParents(c, statement, table));
   std::vector<LikeSource> sources;
-  for (size_t i = 0; i <= statement.columns.size(); ++i) {
-    for (const parser::LikeClause& like : statement.likes) {
-      if (like.position != i) continue;
-      SQL_ASSIGN_OR_RETURN(LikeSource source, CopyColumns(c, like, &table));
-      sources.push_back(std::move(source));
-    }
-    if (i == statement.columns.size()) break;
-    definitions.push_back(&statement.columns[i]);
-    SQL_RETURN_IF_ERROR(DefineColumn(c, &table, statement.columns[i], &clauses));
+  if (statement.bound) {
+    SQL_RETURN_IF_ERROR(DefineColumnsOfPartition(c, statement, parents, &table, &clauses));
+  } else {
+    SQL_ASSIGN_OR_RETURN(sources, DefineColumns(c, statement, parents, &table, &clauses));
   }
-  SQL_RETURN_IF_ERROR(DefineGenerated(c, &table, definitions));
+  if (statement.partition_by)
+    SQL_RETURN_IF_ERROR(DefinePartitionKey(c, *statement.partition_by, &table));
+  SQL_RETURN_IF_ERROR(InheritChecks(c, parents, &table));
   for (const parser::ConstraintDef& definition : statement.constraints) {
     clauses.push_back({&definition, definition.columns});
   }
@@ -152,7 +173,8 @@ SqlStatus CreateTable(Context& c, const parser::CreateTableStmt& statement) {
       clauses, {}, [](const ConstraintClause& clause) { return clause.definition->location; });
   for (const LikeSource& source : sources) SQL_RETURN_IF_ERROR(CopyConstraints(c, source, &table));
   SQL_RETURN_IF_ERROR(AddConstraints(c, &table, std::move(clauses), true));
-  return c.Put(&table);
+  SQL_RETURN_IF_ERROR(CheckPartitionedTable(table));
+  return parents.empty() ? c.Put(&table) : StoreChild(c, statement, parents, &table);
 }
 
 SqlStatus CreateComposite(Context& c, const parser::CreateCompositeStmt& statement) {

@@ -5,9 +5,11 @@
 #include <tuple>
 
 #include "common/sql/extensions/extension_types.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/publications.h"
 
 namespace borealis::ddl {
@@ -59,6 +61,7 @@ class DependentFinder {
         Add({Kind::kIndex, table->oid, table->FindIndex(key.index)->oid}, true);
       }
     }
+    if (table != nullptr) OfParent(*table, object);
     std::ranges::copy(CodeDependentsOf(catalog_, object), std::back_inserter(found_));
     std::ranges::stable_sort(found_, {}, [](const Dependent& d) {
       return std::tuple(d.automatic, d.object.kind >= Kind::kIndex ? d.object.part : d.object.oid);
@@ -73,7 +76,30 @@ class DependentFinder {
                      const std::function<bool(const ConstraintDescriptor&)>& needs) {
     for (const catalog::InboundForeignKey& inbound : catalog_.ForeignKeysTo(parent.id)) {
       const ConstraintDescriptor& key = inbound.child->constraints[inbound.constraint];
-      if (needs(key)) Add({Kind::kConstraint, inbound.child->oid, key.oid});
+      if (key.parent == 0 && needs(key)) Add({Kind::kConstraint, inbound.child->oid, key.oid});
+    }
+  }
+
+  // Finds the children of a table, or the parts of its partitions that belong to one of its parts.
+  void OfParent(const TableDescriptor& table, const Object& object) {
+    for (const TablePtr& child : catalog::ChildrenOf(catalog_, table)) {
+      if (object.kind == Kind::kRelation) {
+        Add({Kind::kRelation, child->oid}, child->is_partition());
+      } else if (object.kind == Kind::kConstraint) {
+        const ConstraintDescriptor* own = catalog::AttachedConstraint(*child, object.part);
+        if (own != nullptr) Add({Kind::kConstraint, child->oid, own->oid}, true);
+      } else if (object.kind == Kind::kIndex) {
+        const IndexDescriptor* own = catalog::AttachedIndex(*child, object.part);
+        if (own == nullptr) continue;
+        const ConstraintDescriptor* key = child->ConstraintOf(own->id);
+        Add({key != nullptr ? Kind::kConstraint : Kind::kIndex, child->oid,
+             key != nullptr ? key->oid : own->oid},
+            true);
+      } else if (object.kind == Kind::kTrigger) {
+        for (const TriggerDescriptor& own : child->triggers) {
+          if (own.parent == object.part) Add({Kind::kTrigger, child->oid, own.oid}, true);
+        }
+      }
     }
   }
 
@@ -88,6 +114,9 @@ class DependentFinder {
       Add({Kind::kSequence, owned->oid}, true);
     }
     OfForeignKeys(table, [](const ConstraintDescriptor&) { return true; });
+    for (const TablePtr& above : catalog::PartitionAncestorsOf(catalog_, table)) {
+      OfForeignKeys(*above, [](const ConstraintDescriptor&) { return true; });
+    }
     OfViews(table.oid, ColumnId());
     OfReferent({Reference::Kind::kRelation, table.schema, table.name, table.oid});
     OfReferent({Reference::Kind::kType, table.schema, table.name, table.RowTypeOid(),
@@ -135,11 +164,14 @@ class DependentFinder {
     bool whole = std::ranges::any_of(table.view.objects, [&](Oid oid) { return r.Is(oid); });
     for (const ColumnDescriptor& column : table.columns) {
       if (r.Is(column.type_oid) || r.Is(column.collation) || r.In(column.generated_sql)) {
-        whole |= !table.view.sql.empty();
+        whole |= !table.view.sql.empty() || IsInPartitionKey(table, column);
         if (!whole) Add({Kind::kColumn, table.oid, column.id.value()});
       } else if (r.In(column.default_sql)) {
         Add({Kind::kDefault, table.oid, column.id.value()});
       }
+    }
+    for (const catalog::PartitionColumn& part : table.partition_key) {
+      whole |= r.Is(part.collation) || r.Is(part.type_oid) || r.In(part.expression_sql);
     }
     if (whole) Add({Kind::kRelation, table.oid});
     for (const ConstraintDescriptor& c : table.constraints) {

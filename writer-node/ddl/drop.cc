@@ -44,6 +44,10 @@ Found FindRelationToDrop(Context& c, const parser::RelationName& name, ObjectKin
   if (!relation.index) return std::optional(Object{Object::Kind::kRelation, table.oid});
   const Object index{Object::Kind::kIndex, table.oid, table.FindIndex(relation.index)->oid};
   const ConstraintDescriptor* constraint = table.ConstraintOf(relation.index);
+  if (const Oid parent = table.FindIndex(relation.index)->parent; parent != 0) {
+    return RequiredBy(c, Describe(c, index),
+                      {Object::Kind::kIndex, c.catalog().FindTable(table.parents[0])->oid, parent});
+  }
   if (constraint == nullptr) return std::optional(index);
   return RequiredBy(c, Describe(c, index), {Object::Kind::kConstraint, table.oid, constraint->oid});
 }
@@ -102,6 +106,9 @@ bool MayLeaveDefaultsBehind(const catalog::CatalogSnapshot& catalog, const Objec
 
 // Those who still read the index see it at their snapshots, so one step is enough.
 SqlStatus DropIndexConcurrently(Context& c, const Object& index) {
+  if (c.catalog().FindTableByOid(index.oid)->is_partitioned()) {
+    return {"0A000", "cannot drop partitioned " + Describe(c, index) + " concurrently"};
+  }
   const TableId id = c.catalog().FindTableByOid(index.oid)->id;
   const Step drop = [&](Context& step) {
     const TablePtr table = step.catalog().FindTable(id);

@@ -3,9 +3,11 @@
 #include <map>
 #include <set>
 
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/ddl/alter_column.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/executor/deferred.h"
@@ -151,6 +153,18 @@ SqlStatus AlterSurvivor(Context& c, Oid oid, const std::vector<Object>& parts) {
   return c.Put(&table);
 }
 
+// A cascade can reach an inherited column that only the child generates.
+SqlStatus CheckKeepsInheritedColumns(const Context& c, Oid oid) {
+  const TablePtr table = c.catalog().FindTableByOid(oid);
+  for (const TableId id : table->parents) {
+    for (const ColumnDescriptor& column : c.catalog().FindTable(id)->columns) {
+      if (column.hidden || table->FindColumn(column.name) != nullptr) continue;
+      return {"42P16", "cannot drop inherited column " + Quoted(column.name)};
+    }
+  }
+  return {};
+}
+
 SqlStatus RemoveSchema(Context& c, const SchemaDescriptor& schema) {
   catalog::DatabaseDescriptor database = c.catalog().database();
   const auto in_schema = [&](const catalog::DefaultAcl& entry) {
@@ -210,6 +224,8 @@ SqlStatus DropObjects(Context& c, const std::vector<Object>& objects, bool casca
   }
   // The tables that stay go first: their rows may have to be read with the types that go.
   for (const auto& [oid, of_table] : parts) SQL_RETURN_IF_ERROR(AlterSurvivor(c, oid, of_table));
+  for (const auto& [oid, of_table] : parts) SQL_RETURN_IF_ERROR(CheckKeepsInheritedColumns(c, oid));
+  SQL_RETURN_IF_ERROR(RemoveFromParents(c, wholes));
   for (const Object& object : wholes) SQL_RETURN_IF_ERROR(RemoveWhole(c, object));
   return c.Refresh();
 }

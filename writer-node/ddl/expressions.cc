@@ -172,6 +172,7 @@ std::vector<std::string*> StoredTextsOf(TableDescriptor* table) {
     texts.insert(texts.end(), {&column.default_sql, &column.generated_sql});
   for (ConstraintDescriptor& constraint : table->constraints)
     texts.push_back(&constraint.check_sql);
+  for (catalog::PartitionColumn& part : table->partition_key) texts.push_back(&part.expression_sql);
   for (catalog::TriggerDescriptor& trigger : table->triggers) texts.push_back(&trigger.when_sql);
   for (IndexDescriptor& index : table->secondary) {
     texts.push_back(&index.predicate_sql);
@@ -234,6 +235,8 @@ bool RewriteExpressions(TableDescriptor* table, const std::function<void(Referen
   for (catalog::PublicationMember& member : table->publications) {
     changed |= RewriteText(&member.filter_sql, visit);
   }
+  for (catalog::PartitionColumn& part : table->partition_key)
+    changed |= RewriteText(&part.expression_sql, visit);
   // The names `old` and `new` themselves are no columns.
   const auto visit_condition = [&](Reference* r) {
     if (r->kind != Reference::Kind::kColumn || (r->name != "old" && r->name != "new")) visit(r);

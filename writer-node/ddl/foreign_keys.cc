@@ -4,6 +4,7 @@
 #include <set>
 
 #include "writer-node/catalog/reference_key.h"
+#include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/rows.h"
 
 namespace borealis::ddl {
@@ -176,6 +177,7 @@ SqlStatus AddForeignKey(Context& c, TableDescriptor* table, const ConstraintClau
     // A new version of the parent: a delete there that does not know of this key cannot commit.
     SQL_ASSIGN_OR_RETURN(TableDescriptor touched, c.Edit(parent->id));
     SQL_RETURN_IF_ERROR(c.Put(&touched));
+    SQL_RETURN_IF_ERROR(TouchPartitions(c, parent->id));
   }
   if (!is_new && key.validated) SQL_RETURN_IF_ERROR(ValidateForeignKey(c, *table, key, *parent));
   table->constraints.push_back(std::move(key));

@@ -1,15 +1,19 @@
 #include "writer-node/ddl/indexes.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 
 #include "common/sql/collation.h"
 #include "common/sql/key.h"
 #include "writer-node/catalog/index_entries.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/ddl/expressions.h"
+#include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/online.h"
 #include "writer-node/ddl/operator_classes.h"
 #include "writer-node/ddl/options.h"
+#include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/executor/deferred.h"
 
@@ -110,6 +114,28 @@ SqlStatus RebuildIndexes(Context& c, TableId id, IndexId only, bool concurrently
   return c.Put(&table);
 }
 
+// Rebuilds the indexes of all partitions, or those that belong to one partitioned index.
+SqlStatus ReindexPartitions(Context& c, const Relation& relation, bool concurrently) {
+  SQL_RETURN_IF_ERROR(
+      c.host().RequireOwnTransaction(relation.index ? "REINDEX INDEX" : "REINDEX TABLE"));
+  std::map<TableId, Oid> indexes;
+  if (relation.index) indexes[relation.table->id] = relation.table->FindIndex(relation.index)->oid;
+  for (const TablePtr& partition : catalog::DescendantsOf(c.catalog(), *relation.table)) {
+    IndexId only;
+    if (relation.index) {
+      const auto above = indexes.find(partition->parents[0]);
+      const IndexDescriptor* index =
+          above == indexes.end() ? nullptr : catalog::AttachedIndex(*partition, above->second);
+      if (index == nullptr) continue;
+      indexes[partition->id] = index->oid;
+      only = index->id;
+    }
+    if (!partition->is_partitioned())
+      SQL_RETURN_IF_ERROR(RebuildIndexes(c, partition->id, only, concurrently));
+  }
+  return {};
+}
+
 SqlStatus ReindexMany(Context& c, const parser::ReindexStmt& statement) {
   const std::string& name = statement.name.name;
   SQL_RETURN_IF_ERROR(
@@ -124,7 +150,8 @@ SqlStatus ReindexMany(Context& c, const parser::ReindexStmt& statement) {
     SQL_RETURN_IF_ERROR(c.access().RequireOwner(c.catalog().database().owner, "database", name));
   }
   for (const auto& [id, table] : c.catalog().tables()) {
-    if (table->secondary.empty() || !c.RequireUserTable(*table).ok()) continue;
+    if (table->secondary.empty() || table->is_partitioned() || !c.RequireUserTable(*table).ok())
+      continue;
     if (statement.object && table->schema != name) continue;
     SQL_RETURN_IF_ERROR(RebuildIndexes(c, id, IndexId(), statement.concurrently));
   }
@@ -270,8 +297,11 @@ SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement) {
   SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), table, "CREATE INDEX"));
   index->id = NextIndexId(&table);
   table.secondary.push_back(*std::move(index));
+  SQL_RETURN_IF_ERROR(CheckPartitionedTable(table));
+  if (statement.table.only) SQL_RETURN_IF_ERROR(KeepToParent(c, *found, &table));
   SQL_RETURN_IF_ERROR(c.Put(&table));
-  return FillIndex(c, table, table.secondary.back());
+  if (!table.is_partitioned()) return FillIndex(c, table, table.secondary.back());
+  return statement.table.only ? SqlStatus() : PassOnToChildren(c, *found);
 }
 
 SqlStatus Reindex(Context& c, const parser::ReindexStmt& statement) {
@@ -288,6 +318,8 @@ SqlStatus Reindex(Context& c, const parser::ReindexStmt& statement) {
   } else if (relation.table->secondary.empty() && !relation.table->has_primary_key()) {
     c.Notice("00000", "table " + Quoted(relation.name()) + " has no indexes to reindex");
   }
+  if (relation.table->is_partitioned())
+    return ReindexPartitions(c, relation, statement.concurrently);
   return RebuildIndexes(c, relation.table->id, relation.index, statement.concurrently);
 }
 

@@ -11,7 +11,8 @@ wire::LockKind LockModeOfCommand(const parser::AlterCommand& command) {
   using enum parser::AlterAction;
   const parser::AlterAction action = command.action;
   if (action == kValidateConstraint || action == kSetOptions || action == kResetOptions ||
-      action == kSetStatistics || action == kCluster) {
+      action == kSetStatistics || action == kCluster || action == kAttachPartition ||
+      command.concurrently) {
     return wire::LockKind::kShareUpdateExclusive;
   }
   const bool lets_read =

@@ -49,7 +49,7 @@ SqlResult<std::optional<IndexDescriptor>> DefineReplacement(Context& c, TableId 
   const IndexDescriptor* found = table != nullptr ? IndexByOid(*table, old) : nullptr;
   if (found == nullptr) return std::optional<IndexDescriptor>();
   IndexDescriptor index = *found;
-  index.oid = 0;
+  index.oid = index.parent = 0;
   index.name = ChooseName(index.name, {}, "ccnew", [&](const std::string& name) {
     return c.catalog().RelationExists(table->schema, name);
   });
@@ -68,6 +68,9 @@ bool IsUnvalidated(const ConstraintDescriptor* constraint) {
 SqlStatus CreateIndexConcurrently(Context& c, const parser::CreateIndexStmt& statement) {
   SQL_RETURN_IF_ERROR(c.host().RequireOwnTransaction("CREATE INDEX CONCURRENTLY"));
   SQL_ASSIGN_OR_RETURN(const TablePtr table, OpenTableToIndex(c, statement));
+  if (table->is_partitioned())
+    return {"0A000",
+            "cannot create index on partitioned table " + Quoted(table->name) + " concurrently"};
   const auto define = [&](Context& step) -> SqlResult<std::optional<IndexDescriptor>> {
     const TablePtr current = step.catalog().FindTable(table->id);
     if (current != nullptr) return DefineIndex(step, *current, statement);
@@ -116,7 +119,8 @@ SqlResult<bool> ValidateBesideWriters(Context& c, const parser::AlterTableStmt& 
     return false;
   }
   SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(statement.table, true));
-  if (!relation || relation.kind() != ObjectKind::kTable) return false;
+  if (!relation || relation.kind() != ObjectKind::kTable || relation.table->heads_family())
+    return false;
   SQL_RETURN_IF_ERROR(c.RequireOwner(relation));
   SQL_RETURN_IF_ERROR(c.Lock(*relation.table));
   const TableId id = relation.table->id;

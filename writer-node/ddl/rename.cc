@@ -8,6 +8,7 @@
 #include "writer-node/ddl/dependencies.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/indexes.h"
+#include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/schemas.h"
 #include "writer-node/ddl/tables.h"
 #include "writer-node/ddl/types.h"
@@ -137,15 +138,23 @@ SqlStatus RenameRelation(Context& c, const Relation& relation,
   if (!whole && (relation.index || relation.sequence != nullptr)) {
     return {"42809", "cannot rename columns of relation " + Quoted(relation.name())};
   }
-  SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(relation.table->id));
-  if (whole) {
-    SQL_RETURN_IF_ERROR(RenameIndex(c, &table, relation.index, to));
-  } else if (statement.what == parser::RenameKind::kColumn) {
-    SQL_RETURN_IF_ERROR(RenameColumn(&table, statement.old_name, to));
-  } else {
-    SQL_RETURN_IF_ERROR(RenameConstraint(c, &table, statement.old_name, to));
+  std::vector<TablePtr> tables;
+  if (!whole) {
+    SQL_ASSIGN_OR_RETURN(tables, TablesToRenameIn(c, *relation.table, statement));
   }
-  return c.Put(&table);
+  tables.insert(tables.begin(), relation.table);
+  for (const TablePtr& each : tables) {
+    SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(each->id));
+    if (whole) {
+      SQL_RETURN_IF_ERROR(RenameIndex(c, &table, relation.index, to));
+    } else if (statement.what == parser::RenameKind::kColumn) {
+      SQL_RETURN_IF_ERROR(RenameColumn(&table, statement.old_name, to));
+    } else {
+      SQL_RETURN_IF_ERROR(RenameConstraint(c, &table, statement.old_name, to));
+    }
+    SQL_RETURN_IF_ERROR(c.Put(&table));
+  }
+  return {};
 }
 
 // Opens a type that is not the row type of a table or view.

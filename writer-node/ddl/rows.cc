@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "common/sql/io.h"
 #include "writer-node/binder/bind_rules.h"
 #include "writer-node/catalog/index_entries.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/reference_key.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/indexes.h"
@@ -51,6 +53,21 @@ SqlResult<txn::ScanSpec> ReadAllRows(Context& c, const TableDescriptor& table) {
   return spec;
 }
 
+// Returns the values that a row references, in the parent's types; none if no parent can have them.
+std::optional<sql::Row> ReferencedValues(const TableDescriptor& table,
+                                         const ConstraintDescriptor& key,
+                                         const TableDescriptor& parent, const sql::Row& row) {
+  sql::Row values;
+  for (size_t i = 0; i < key.columns.size(); ++i) {
+    const size_t from = PositionOf(table, key.columns[i]);
+    std::optional<sql::Datum> value = catalog::AsKeyOf(
+        table.columns[from].type(), row[from], parent.FindColumn(key.ref_columns[i])->type());
+    if (!value || value->is_null()) return std::nullopt;
+    values.push_back(std::move(*value));
+  }
+  return values;
+}
+
 // Looks up the parents of rows, a batch at a time.
 class ForeignKeyValidator {
  public:
@@ -60,14 +77,16 @@ class ForeignKeyValidator {
         table_(table),
         key_(key),
         parent_(parent),
-        codec_(parent, *parent.FindIndex(key.index)),
-        parent_row_(parent.columns.size()) {}
+        codec_(parent, *parent.FindIndex(key.index)) {}
 
   SqlStatus Run() {
     // A parent row that goes away before this transaction commits shows in this range.
     if (c_.certifies_scans()) {
       SQL_RETURN_IF_ERROR(
           c_.Translate(c_.txn()->AddReadRange(codec_.prefix(), wire::PrefixEnd(codec_.prefix()))));
+    }
+    for (const TablePtr& below : catalog::DescendantsOf(c_.catalog(), parent_)) {
+      if (parent_.is_partitioned()) SQL_RETURN_IF_ERROR(ReadAllRows(c_, *below).status());
     }
     SQL_RETURN_IF_ERROR(ForEachRow(c_, table_, [this](const sql::Row& row) { return Add(row); }));
     return Flush();
@@ -87,6 +106,16 @@ class ForeignKeyValidator {
                      Quoted(parent_.name) + ".");
   }
 
+  // Returns the index that would have the values; null if no partition would.
+  const catalog::IndexCodec* CodecFor(const sql::Row& values) {
+    if (!parent_.is_partitioned()) return &codec_;
+    const auto index = catalog::RouteReference(c_.catalog(), parent_, key_, values);
+    if (!index) return nullptr;
+    const TableDescriptor& leaf = *index->table;
+    return &partition_codecs_.try_emplace(leaf.id, leaf, *leaf.FindIndex(index->index))
+                .first->second;
+  }
+
   SqlStatus Add(const sql::Row& row) {
     const auto nulls = static_cast<size_t>(std::ranges::count_if(
         key_.columns, [&](ColumnId id) { return row[PositionOf(table_, id)].is_null(); }));
@@ -94,15 +123,15 @@ class ForeignKeyValidator {
       return Violation("MATCH FULL does not allow mixing of null and nonnull key values.");
     }
     if (nulls > 0) return {};
-    for (size_t i = 0; i < key_.columns.size(); ++i) {
-      const size_t from = PositionOf(table_, key_.columns[i]);
-      const size_t to = PositionOf(parent_, key_.ref_columns[i]);
-      std::optional<sql::Datum> value =
-          catalog::AsKeyOf(table_.columns[from].type(), row[from], parent_.columns[to].type());
-      if (!value) return Missing(row);
-      parent_row_[to] = std::move(*value);
+    const std::optional<sql::Row> values = ReferencedValues(table_, key_, parent_, row);
+    const catalog::IndexCodec* codec = values ? CodecFor(*values) : nullptr;
+    if (codec == nullptr) return Missing(row);
+    sql::Row ordered;
+    for (const IndexColumn& part : parent_.FindIndex(key_.index)->columns) {
+      const auto at = std::ranges::find(key_.ref_columns, part.column) - key_.ref_columns.begin();
+      ordered.push_back((*values)[static_cast<size_t>(at)]);
     }
-    probes_.push_back(codec_.Key(parent_row_.data()));
+    probes_.push_back(codec->KeyOfValues(ordered));
     rows_.push_back(row);
     return probes_.size() < kProbesAtOnce ? SqlStatus() : Flush();
   }
@@ -123,7 +152,7 @@ class ForeignKeyValidator {
   const ConstraintDescriptor& key_;
   const TableDescriptor& parent_;
   const catalog::IndexCodec codec_;
-  sql::Row parent_row_;
+  std::map<TableId, catalog::IndexCodec> partition_codecs_;
   std::vector<Bytes> probes_;
   std::vector<sql::Row> rows_;  // parallel to probes_
 };
@@ -210,7 +239,27 @@ SqlStatus ValidateCheck(Context& c, const TableDescriptor& table,
 
 SqlStatus ValidateForeignKey(Context& c, const TableDescriptor& table,
                              const ConstraintDescriptor& key, const TableDescriptor& parent) {
-  return ForeignKeyValidator(c, table, key, parent).Run();
+  return table.is_partitioned() ? SqlStatus() : ForeignKeyValidator(c, table, key, parent).Run();
+}
+
+SqlStatus ValidateNoReferenceTo(Context& c, const TableDescriptor& table,
+                                const ConstraintDescriptor& key, const TableDescriptor& partition) {
+  const TablePtr parent = c.catalog().FindTable(key.ref_table);
+  std::set<TableId> leaving{partition.id};
+  for (const TablePtr& below : catalog::DescendantsOf(c.catalog(), partition))
+    leaving.insert(below->id);
+  return ForEachRow(c, table, [&](const sql::Row& row) -> SqlStatus {
+    const std::optional<sql::Row> values = ReferencedValues(table, key, *parent, row);
+    const auto index =
+        values ? catalog::RouteReference(c.catalog(), *parent, key, *values) : std::nullopt;
+    if (!index || !leaving.contains(index->table->id)) return {};
+    return AboutTable(
+        SqlStatus("23503", "removing partition " + Quoted(partition.name) +
+                               " violates foreign key constraint " + Quoted(key.name))
+            .WithDetail(DescribeKey(table, key.columns, row) + " is still referenced from table " +
+                        Quoted(table.name) + "."),
+        table, key.name);
+  });
 }
 
 SqlStatus RenumberIndexes(Context& c, TableDescriptor* table, IndexId only) {

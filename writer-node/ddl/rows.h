@@ -28,6 +28,10 @@ SqlStatus ValidateCheck(Context& c, const TableDescriptor& table,
 SqlStatus ValidateForeignKey(Context& c, const TableDescriptor& table,
                              const ConstraintDescriptor& key, const TableDescriptor& parent);
 
+// Fails if a row references one in `partition`, which is below the table that the key points at.
+SqlStatus ValidateNoReferenceTo(Context& c, const TableDescriptor& table,
+                                const ConstraintDescriptor& key, const TableDescriptor& partition);
+
 // Gives one index, or all (none), new ids, under which they are empty. Stores the tables whose
 // foreign keys point at them; the caller stores `table`.
 SqlStatus RenumberIndexes(Context& c, TableDescriptor* table, IndexId only = IndexId());

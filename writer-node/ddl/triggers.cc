@@ -10,6 +10,7 @@
 #include "writer-node/ddl/constraints.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/expressions.h"
+#include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/names.h"
 
 namespace borealis::ddl {
@@ -58,6 +59,12 @@ SqlStatus NameTransitionTables(const TableDescriptor& table,
     if (table.is_view())
       return SqlStatus("42809", Quoted(table.name) + " is a view")
           .WithDetail("Triggers on views cannot have transition tables.");
+    if ((statement.type & kTriggerForEachRow) != 0 &&
+        (table.is_partitioned() || !table.parents.empty())) {
+      return {"0A000",
+              "ROW triggers with transition tables are not supported on partitioned tables, "
+              "partitions or inheritance children"};
+    }
     if ((statement.type & kTriggerBefore) != 0)
       return {"42P17", "transition table name can only be specified for an AFTER trigger"};
     if ((statement.type & kTriggerOnTruncate) != 0)
@@ -119,6 +126,13 @@ SqlResult<TriggerDescriptor> DescribeTrigger(Context& c, const TableDescriptor& 
   return trigger;
 }
 
+// Stores the table, and passes its new or changed row triggers on.
+SqlStatus StoreWithPartitions(Context& c, TableDescriptor* table) {
+  const TablePtr before = c.catalog().FindTable(table->id);
+  SQL_RETURN_IF_ERROR(c.Put(table));
+  return table->is_partitioned() ? PassOnToChildren(c, *before) : SqlStatus();
+}
+
 // Drops or renames one of the table's triggers or policies.
 template <typename Part>
 SqlStatus AlterPart(Context& c, const parser::AlterTablePartStmt& statement, TableDescriptor* table,
@@ -134,6 +148,14 @@ SqlStatus AlterPart(Context& c, const parser::AlterTablePartStmt& statement, Tab
     c.Notice("00000", subject(statement.name, " for relation ") + " does not exist, skipping");
     return {};
   }
+  if constexpr (std::is_same_v<Part, TriggerDescriptor>) {
+    if (found->parent != 0) {
+      const bool drops = statement.new_name.empty();
+      return SqlStatus(drops ? "2BP01" : "0A000", (drops ? "cannot drop " : "cannot rename ") +
+                                                      subject(statement.name, " on table "))
+          .WithHint("It belongs to the trigger of the partitioned table.");
+    }
+  }
   if (statement.new_name.empty())
     return DropObjects(c, {{kind, table->oid, found->oid}}, /*cascade=*/false);
   if (std::ranges::count(*parts, statement.new_name, &Part::name) > 0 &&
@@ -143,7 +165,7 @@ SqlStatus AlterPart(Context& c, const parser::AlterTablePartStmt& statement, Tab
   }
   found->name = statement.new_name;
   std::ranges::sort(*parts, {}, &Part::name);
-  return c.Put(table);
+  return StoreWithPartitions(c, table);
 }
 
 }  // namespace
@@ -160,6 +182,7 @@ SqlStatus CreateTrigger(Context& c, const parser::CreateTriggerStmt& statement) 
     const std::string subject =
         "trigger " + Quoted(trigger.name) + " for relation " + Quoted(table.name);
     if (!statement.replace) return {"42710", subject + " already exists"};
+    if (old->parent != 0) return {"42710", subject + " is an internal or a child trigger"};
     if (old->constraint != 0) return {"42710", subject + " is a constraint trigger"};
     trigger.oid = old->oid;
     trigger.comment = old->comment;
@@ -177,7 +200,7 @@ SqlStatus CreateTrigger(Context& c, const parser::CreateTriggerStmt& statement) 
   }
   table.triggers.push_back(std::move(trigger));
   std::ranges::sort(table.triggers, {}, &TriggerDescriptor::name);
-  return c.Put(&table);
+  return StoreWithPartitions(c, &table);
 }
 
 SqlStatus AlterTablePart(Context& c, const parser::AlterTablePartStmt& statement) {

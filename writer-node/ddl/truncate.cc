@@ -1,6 +1,7 @@
 // Runs TRUNCATE: each table gets new, empty indexes, and the old ones become garbage.
 #include <algorithm>
 
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/rows.h"
@@ -11,11 +12,19 @@
 namespace borealis::ddl {
 namespace {
 
-SqlStatus AddToTruncate(Context& c, const TablePtr& table, std::vector<TablePtr>* tables) {
+// The privilege on a table covers those below it.
+SqlStatus AddToTruncate(Context& c, const TablePtr& table, bool with_children,
+                        std::vector<TablePtr>* tables) {
   SQL_RETURN_IF_ERROR(c.RequireUserTable(*table));
   SQL_RETURN_IF_ERROR(c.access().RequireOnTable(*table, catalog::kTruncatePrivilege));
-  SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *table, "TRUNCATE"));
-  if (std::ranges::find(*tables, table) == tables->end()) tables->push_back(table);
+  std::vector<TablePtr> all;
+  if (with_children) all = catalog::DescendantsOf(c.catalog(), *table);
+  all.insert(all.begin(), table);
+  for (const TablePtr& each : all) {
+    if (!c.RequireUserTable(*each).ok()) continue;  // a temporary child of another session
+    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *each, "TRUNCATE"));
+    if (std::ranges::find(*tables, each) == tables->end()) tables->push_back(each);
+  }
   return {};
 }
 
@@ -43,10 +52,16 @@ SqlStatus Truncate(Context& c, const parser::TruncateStmt& statement) {
     SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(name, false));
     if (relation.kind() != ObjectKind::kTable)
       return WrongKind(relation.name(), ObjectKind::kTable);
-    SQL_RETURN_IF_ERROR(AddToTruncate(c, relation.table, &tables));
+    if (name.only && relation.table->is_partitioned()) {
+      return SqlStatus("42809", "cannot truncate only a partitioned table")
+          .WithHint(
+              "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.");
+    }
+    SQL_RETURN_IF_ERROR(AddToTruncate(c, relation.table, !name.only, &tables));
   }
   for (size_t i = 0; i < tables.size(); ++i) {
-    for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(tables[i]->id)) {
+    for (const catalog::InboundForeignKey& inbound :
+         catalog::ForeignKeysToRowsOf(c.catalog(), *tables[i])) {
       if (std::ranges::find(tables, inbound.child) != tables.end()) continue;
       const std::string child = Quoted(inbound.child->name);
       if (!statement.cascade) {
@@ -56,7 +71,8 @@ SqlStatus Truncate(Context& c, const parser::TruncateStmt& statement) {
                       " at the same time, or use TRUNCATE ... CASCADE.");
       }
       c.Notice("00000", "truncate cascades to table " + child);
-      SQL_RETURN_IF_ERROR(AddToTruncate(c, inbound.child, &tables));
+      SQL_RETURN_IF_ERROR(
+          AddToTruncate(c, inbound.child, inbound.child->is_partitioned(), &tables));
     }
   }
   for (const TablePtr& table : tables)

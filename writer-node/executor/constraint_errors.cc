@@ -3,6 +3,7 @@
 #include "common/sql/catalog_lookup.h"
 #include "common/sql/io.h"
 #include "writer-node/catalog/index_entries.h"
+#include "writer-node/catalog/inheritance.h"
 
 namespace borealis::executor {
 namespace {
@@ -38,6 +39,12 @@ SqlStatus ConstraintError(std::string_view sqlstate, std::string message,
 bool MayShowValues(const ExecState& state, const catalog::TableDescriptor& table) {
   sql::SessionContext* session = state.context.session;
   if (session == nullptr || session->Catalog() == nullptr) return true;
+  // The row may have come through a table above, whose policies hide it or some of its values.
+  for (const catalog::TablePtr& above : catalog::AncestorsOf(*state.context.snapshot, table)) {
+    if (above->row_security &&
+        session->Catalog()->IsSubjectToPolicies(session->CurrentRoleOid(), above->oid))
+      return false;
+  }
   if (table.row_security &&
       session->Catalog()->IsSubjectToPolicies(session->CurrentRoleOid(), table.oid))
     return false;
@@ -74,6 +81,15 @@ SqlStatus CheckViolation(const ExecState& state, const catalog::TableDescriptor&
                                         "\" violates check constraint \"" + constraint + "\"",
                                     table, constraint);
   AddFailingRow(state, table, row, &error);
+  return error;
+}
+
+SqlStatus PartitionViolation(const ExecState& state, const catalog::TableDescriptor& table,
+                             const catalog::TableDescriptor& named, const Row& row) {
+  SqlStatus error = ConstraintError(
+      "23514", "new row for relation \"" + table.name + "\" violates partition constraint", table,
+      "");
+  AddFailingRow(state, named, row, &error);
   return error;
 }
 

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/executor/deferrable_unique.h"
 #include "writer-node/executor/foreign_key.h"
 #include "writer-node/executor/pending_checks.h"
@@ -89,7 +91,8 @@ SqlStatus RunChecksAsStatement(ExecContext context, bool all) {
   }
 }
 
-// Returns all constraints of that name in the first schema that has one.
+// Returns all constraints of that name in the first schema that has one, with those that belong to
+// them in partitions.
 SqlResult<std::vector<const catalog::ConstraintDescriptor*>> FindConstraints(
     const catalog::CatalogSnapshot& catalog, const parser::RelationName& name,
     const std::vector<std::string>& search_path) {
@@ -104,7 +107,17 @@ SqlResult<std::vector<const catalog::ConstraintDescriptor*>> FindConstraints(
   for (const std::string& schema : name.schema.empty() ? search_path : std::vector{name.schema}) {
     for (const auto& [id, table] : catalog.tables()) {
       if (table->schema != schema) continue;
-      if (const auto* constraint = table->FindConstraint(name.name)) found.push_back(constraint);
+      const auto* constraint = table->FindConstraint(name.name);
+      if (constraint == nullptr) continue;
+      found.push_back(constraint);
+      std::set<catalog::Oid> above{constraint->oid};
+      for (const catalog::TablePtr& partition : catalog::DescendantsOf(catalog, *table)) {
+        for (const catalog::ConstraintDescriptor& copy : partition->constraints) {
+          if (!above.contains(copy.parent)) continue;
+          above.insert(copy.oid);
+          found.push_back(&copy);
+        }
+      }
     }
     if (!found.empty()) return found;
   }

@@ -11,8 +11,7 @@ namespace borealis::executor {
 DmlOp::DmlOp(ExecState* state, const planner::DmlNode& node)
     : state_(state),
       node_(node),
-      writer_(state, *node.rules, node.table->id),
-      triggers_(state, node.rules->at(node.table->id)),
+      targets_(state, *node.rules, node.table->id),
       child_(Build(state, *node.child)),
       counts_(MainDmlNode(state->plan) == &node),
       returned_(state) {}
@@ -23,7 +22,7 @@ SqlStatus DmlOp::BeginChanges() {
   uint32_t events = 0;
   const auto updates = [&](const planner::Assignments& set) {
     events |= catalog::kTriggerOnUpdate;
-    for (const auto& [position, expr] : set.columns) triggers_.Assigns(position);
+    for (const auto& [position, expr] : set.columns) targets_.named().triggers.Assigns(position);
   };
   if (node_.kind == planner::NodeKind::kInsert) {
     const auto& insert = static_cast<const planner::Insert&>(node_);
@@ -40,11 +39,11 @@ SqlStatus DmlOp::BeginChanges() {
       if (when.action == parser::MergeAction::kDelete) events |= catalog::kTriggerOnDelete;
     }
   }
-  SQL_RETURN_IF_ERROR(triggers_.Begin(events));
+  SQL_RETURN_IF_ERROR(targets_.Begin(events));
   const auto runs_statements = [this](catalog::Oid routine) {
     return state_->context.code->RunsStatements(routine);
   };
-  row_by_row_ = table().is_view() || triggers_.RunsStatementsBeforeRows() ||
+  row_by_row_ = table().is_view() || targets_.RunsStatementsBeforeRows() ||
                 std::ranges::any_of(plan.code.volatile_routines, runs_statements);
   return {};
 }
@@ -68,18 +67,24 @@ SqlStatus DmlOp::Open() {
   }
   SQL_RETURN_IF_ERROR(Run(inputs));
   inputs.Clear();
-  return triggers_.End();
+  return targets_.named().triggers.End();
 }
 
 SqlResult<bool> DmlOp::Next(Row* row) {
   return returned_.Next(row);
 }
 
-Row DmlOp::OldRow(const Row& input) const {
-  Row row;
-  row.reserve(node_.old_slots.size());
-  for (const size_t slot : node_.old_slots) row.push_back(input[slot]);
-  return row;
+SqlResult<PlacedChange> DmlOp::OldRow(const Row& input) {
+  PlacedChange change{&targets_.named()};
+  if (node_.family_slots.empty()) {
+    change.rows.before.reserve(node_.old_slots.size());
+    for (const size_t slot : node_.old_slots) change.rows.before.push_back(input[slot]);
+    return change;
+  }
+  const auto table = static_cast<catalog::Oid>(input[node_.family_slots[0]].int_value());
+  SQL_ASSIGN_OR_RETURN(change.from, targets_.Find(table));
+  change.rows.before = input[node_.family_slots[1]].record_value().fields;
+  return change;
 }
 
 SqlResult<bool> DmlOp::ChangedByOtherPart(const Bytes& key) const {
@@ -89,7 +94,8 @@ SqlResult<bool> DmlOp::ChangedByOtherPart(const Bytes& key) const {
   return held.exists;
 }
 
-SqlStatus DmlOp::Assign(const planner::Assignments& set, const Row& input, Row* row) {
+SqlStatus DmlOp::Assign(const planner::Assignments& set, const Row& input,
+                        const ChangeTarget& target, Row* row) {
   Row extended;
   if (!set.records.empty()) extended = input;
   for (const sql::ExprPtr& record : set.records) {
@@ -98,7 +104,8 @@ SqlStatus DmlOp::Assign(const planner::Assignments& set, const Row& input, Row* 
   }
   const Datum* from = set.records.empty() ? input.data() : extended.data();
   for (const auto& [position, expr] : set.columns) {
-    SQL_RETURN_IF_ERROR(sql::EvalInto(*expr, state_->eval, from, &(*row)[position]));
+    SQL_RETURN_IF_ERROR(
+        sql::EvalInto(*expr, state_->eval, from, &(*row)[target.PositionOf(position)]));
   }
   return {};
 }
@@ -112,29 +119,33 @@ SqlStatus DmlOp::CheckPolicies(binder::PolicyCheck::Moment moment, const Row& ro
   return {};
 }
 
-SqlResult<bool> DmlOp::Prepare(const Row& old_row, Row* new_row) {
-  SQL_ASSIGN_OR_RETURN(const bool wanted, triggers_.BeforeRow(old_row, new_row));
-  if (!wanted || new_row->empty()) return wanted;
-
+SqlResult<bool> DmlOp::Prepare(PlacedChange* change, bool may_move) {
+  SQL_ASSIGN_OR_RETURN(const bool wanted, targets_.BeforeRow(change, may_move));
+  if (!wanted || change->to == nullptr) return wanted;
   // A policy's error comes before that of a constraint, but it may read generated columns.
   using enum binder::PolicyCheck::Moment;
-  const SqlStatus completed = table().is_view() ? SqlStatus() : writer_.Complete(new_row);
+  const SqlStatus completed = targets_.Complete(change);
   if (!completed.ok() && !completed.sqlstate().starts_with("23")) return completed;
-  SQL_RETURN_IF_ERROR(CheckPolicies(old_row.empty() ? kInsert : kUpdate, *new_row));
+  Row buffer;
+  const Row& row = change->to->AsNamed(change->rows.after, &buffer);
+  SQL_RETURN_IF_ERROR(CheckPolicies(change->from == nullptr ? kInsert : kUpdate, row));
   SQL_RETURN_IF_ERROR(completed);
   for (const auto& [view, condition] : node_.view_checks) {
-    SQL_ASSIGN_OR_RETURN(const bool shown, state_->Passes(condition, *new_row));
-    if (!shown) return CheckOptionViolation(*state_, table(), view, *new_row);
+    SQL_ASSIGN_OR_RETURN(const bool shown, state_->Passes(condition, row));
+    if (!shown) return CheckOptionViolation(*state_, table(), view, row);
   }
   return true;
 }
 
-SqlStatus DmlOp::Return(const Row& row, const Row& input, uint32_t xmax) {
+SqlStatus DmlOp::Return(const PlacedChange& change, const Row& input, uint32_t xmax) {
+  if (!change.counts) return {};
   if (counts_) state_->rows_affected++;
   if (node_.returning.empty()) return {};
-  Row all = row;
+  Row buffer;
+  Row all = change.target().AsNamed(change.row(), &buffer);
   all.insert(all.end(), input.begin(), input.end());
   all.push_back(Datum::Int(xmax));
+  all.push_back(Datum::Int(change.target().table().oid));
   Row output(node_.returning.size());
   for (size_t i = 0; i < output.size(); i++) {
     SQL_RETURN_IF_ERROR(sql::EvalInto(*node_.returning[i], state_->eval, all.data(), &output[i]));

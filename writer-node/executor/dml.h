@@ -7,8 +7,7 @@
 
 #include <vector>
 
-#include "writer-node/executor/table_writer.h"
-#include "writer-node/executor/triggers.h"
+#include "writer-node/executor/change_targets.h"
 
 namespace borealis::executor {
 
@@ -23,25 +22,26 @@ class DmlOp : public Operator {
   virtual SqlStatus Run(const Spool& inputs) = 0;
 
   const catalog::TableDescriptor& table() const { return *node_.table; }
-  // Returns the target's row within a row of the child.
-  Row OldRow(const Row& input) const;
+  // Returns the delete of the target's row that a row of the child has.
+  SqlResult<PlacedChange> OldRow(const Row& input);
   // Returns whether another part of the statement has changed the row under this key.
   SqlResult<bool> ChangedByOtherPart(const Bytes& key) const;
-  // Computes the assigned columns of `row` from `input`.
-  SqlStatus Assign(const planner::Assignments& set, const Row& input, Row* row);
+  // Computes the assigned columns of `row`, which is one of `target`, from `input`.
+  SqlStatus Assign(const planner::Assignments& set, const Row& input, const ChangeTarget& target,
+                   Row* row);
   // Fires the statement's BEFORE triggers.
   SqlStatus BeginChanges();
   // Fires BEFORE ROW and INSTEAD OF triggers, then completes and checks the new row, if there is
   // one. Returns false if the row is to be skipped.
-  SqlResult<bool> Prepare(const Row& old_row, Row* new_row);
+  SqlResult<bool> Prepare(PlacedChange* change, bool may_move = true);
+  // `row` is one of the named table.
   SqlStatus CheckPolicies(binder::PolicyCheck::Moment moment, const Row& row);
   // Counts a changed row, and keeps what RETURNING says of it. `xmax` is that of an upserted row.
-  SqlStatus Return(const Row& row, const Row& input, uint32_t xmax = 0);
+  SqlStatus Return(const PlacedChange& change, const Row& input, uint32_t xmax = 0);
 
   ExecState* const state_;
   const planner::DmlNode& node_;
-  TableWriter writer_;
-  TableTriggers triggers_;
+  ChangeTargets targets_;
   // Code of the statement may look at the table, so each row is written before the next is
   // computed.
   bool row_by_row_ = false;

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <unordered_map>
 
 #include "writer-node/catalog/index_entries.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/reference_key.h"
 #include "writer-node/executor/constraint_errors.h"
 
@@ -48,16 +50,25 @@ ForeignKey::ForeignKey(ExecState* state, const catalog::TablePtr& child,
   }
 }
 
-std::optional<Bytes> ForeignKey::ParentKey(Side side, const Row& values) const {
+std::optional<Bytes> ForeignKey::ParentKey(Side side, const Row& values,
+                                           catalog::TablePtr* table) const {
   if (HasNullValue(values)) return std::nullopt;
-  Row ordered;
-  for (const catalog::IndexColumn& part : parent_->FindIndex(constraint_.index)->columns) {
-    const size_t i = PositionAmong(constraint_.ref_columns, part.column);
+  Row converted, ordered;
+  for (size_t i = 0; i < values.size(); ++i) {
     std::optional<Datum> value = catalog::AsKeyOf(TypesOn(side)[i], values[i], parent_types_[i]);
     if (!value) return std::nullopt;
-    ordered.push_back(std::move(*value));
+    converted.push_back(std::move(*value));
   }
-  Bytes key = state_->codec(parent_).index(constraint_.index).KeyOfValues(ordered);
+  std::optional<catalog::IndexRef> index = catalog::IndexRef{parent_, constraint_.index};
+  if (parent_->is_partitioned()) {
+    index = catalog::RouteReference(*state_->context.snapshot, *parent_, constraint_, converted);
+    if (!index) return std::nullopt;
+  }
+  for (const catalog::IndexColumn& part : parent_->FindIndex(constraint_.index)->columns) {
+    ordered.push_back(converted[PositionAmong(constraint_.ref_columns, part.column)]);
+  }
+  *table = std::move(index->table);
+  Bytes key = state_->codec(*table).index(index->index).KeyOfValues(ordered);
   if (key.size() > wire::kKeyBytesMax) return std::nullopt;
   return key;
 }
@@ -122,6 +133,24 @@ SqlStatus ForeignKey::ForEachChild(Side side, const std::vector<Row>& keys, bool
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     wanted.emplace(MatchKey(side, keys[i]), i);
   }
+  if (!child_->is_partitioned())
+    return VisitChildren(side, keys, wanted, whole_rows, visit).status();
+
+  for (const catalog::TablePtr& leaf : catalog::LeavesOf(*state_->context.snapshot, child_)) {
+    SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&state_->txn(), *leaf, whole_rows)));
+    catalog::ConstraintDescriptor own = constraint_;
+    own.columns = catalog::SameColumnsIn(*child_, constraint_.columns, *leaf);
+    SQL_ASSIGN_OR_RETURN(const bool go_on,
+                         ForeignKey(state_, leaf, parent_, own)
+                             .VisitChildren(side, keys, wanted, whole_rows, visit));
+    if (!go_on) break;
+  }
+  return {};
+}
+
+SqlResult<bool> ForeignKey::VisitChildren(Side side, const std::vector<Row>& keys,
+                                          const std::unordered_map<Bytes, size_t>& wanted,
+                                          bool whole_rows, const ChildVisitor& visit) const {
   planner::TableAccess access;
   access.table = child_;
   access.needed.assign(child_->columns.size(), whole_rows);
@@ -141,22 +170,23 @@ SqlStatus ForeignKey::ForEachChild(Side side, const std::vector<Row>& keys, bool
   Row row;
   for (bool go_on = true; go_on;) {
     SQL_ASSIGN_OR_RETURN(const bool more, walker.Next(&row));
-    if (!more) break;
+    if (!more) return true;
     const auto found =
         wanted.find(MatchKey(Side::kChild, ColumnValues(*child_, constraint_.columns, row)));
     if (found == wanted.end()) continue;
-    SQL_ASSIGN_OR_RETURN(go_on, visit(found->second, row));
+    SQL_ASSIGN_OR_RETURN(go_on, visit(found->second, child_->oid, row));
   }
-  return {};
+  return false;
 }
 
 SqlResult<std::optional<size_t>> ForeignKey::FirstReferenced(Side side,
                                                              const std::vector<Row>& keys) const {
   std::optional<size_t> first;
-  SQL_RETURN_IF_ERROR(ForEachChild(side, keys, false, [&first](size_t key, const Row&) {
-    first = key;
-    return SqlResult<bool>(false);
-  }));
+  SQL_RETURN_IF_ERROR(
+      ForEachChild(side, keys, false, [&first](size_t key, catalog::Oid, const Row&) {
+        first = key;
+        return SqlResult<bool>(false);
+      }));
   return first;
 }
 
@@ -188,10 +218,16 @@ SqlStatus ForeignKey::CheckReferences(const std::vector<Row>& references,
                                       bool rows_may_be_gone) const {
   txn::Txn& txn = state_->txn();
   SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&txn, *parent_, /*may_change=*/false)));
+  std::set<TableId> partitions;
   std::multimap<Bytes, size_t> by_key;  // locks are taken in the order of the keys
   for (size_t i = 0; i < references.size(); ++i) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    if (auto key = ParentKey(Side::kChild, references[i])) by_key.emplace(std::move(*key), i);
+    catalog::TablePtr table;
+    std::optional<Bytes> key = ParentKey(Side::kChild, references[i], &table);
+    if (!key) continue;
+    by_key.emplace(std::move(*key), i);
+    if (table == parent_ || !partitions.insert(table->id).second) continue;
+    SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&txn, *table, /*may_change=*/false)));
   }
   std::vector<Bytes> keys;
   keys.reserve(by_key.size());
@@ -219,7 +255,9 @@ SqlStatus ForeignKey::CheckUnreferenced(const std::vector<Row>& keys, bool restr
   if (!restrict) {
     std::vector<Bytes> entries;
     entries.reserve(keys.size());
-    for (const Row& key : keys) entries.push_back(ParentKey(Side::kParent, key).value_or(""));
+    catalog::TablePtr table;
+    for (const Row& key : keys)
+      entries.push_back(ParentKey(Side::kParent, key, &table).value_or(""));
     const auto taken = state_->txn().Exist(entries);
     if (!taken.ok()) return state_->TxnError(taken.status());
     for (size_t i = 0; i < keys.size(); ++i) {

@@ -16,6 +16,7 @@
 
 #include <functional>
 #include <optional>
+#include <unordered_map>
 #include <vector>
 
 #include "writer-node/executor/row_source.h"
@@ -31,8 +32,10 @@ class ForeignKey {
  public:
   // The table whose column types a tuple has.
   enum class Side : uint8_t { kChild, kParent };
-  // Gets the position of the key that a child references, and returns whether to go on.
-  using ChildVisitor = std::function<SqlResult<bool>(size_t key, const Row& child)>;
+  // Gets the position of the key that a child references, the OID of the table or partition that
+  // holds the child, and its row there. Returns whether to go on.
+  using ChildVisitor =
+      std::function<SqlResult<bool>(size_t key, catalog::Oid table, const Row& child)>;
 
   ForeignKey(ExecState* state, const catalog::TablePtr& child, const catalog::TablePtr& parent,
              const catalog::ConstraintDescriptor& constraint);
@@ -53,8 +56,13 @@ class ForeignKey {
   const std::vector<sql::Type>& TypesOn(Side side) const {
     return side == Side::kChild ? child_types_ : parent_types_;
   }
-  // Returns the key of the parent's index entry; none if no parent can have these values.
-  std::optional<Bytes> ParentKey(Side side, const Row& values) const;
+  // Returns the key of the parent's index entry, and in *table the table or partition that would
+  // have it; none if no parent can have these values.
+  std::optional<Bytes> ParentKey(Side side, const Row& values, catalog::TablePtr* table) const;
+  // Does what ForEachChild() does in a table that holds rows. Returns whether to go on.
+  SqlResult<bool> VisitChildren(Side side, const std::vector<Row>& keys,
+                                const std::unordered_map<Bytes, size_t>& wanted, bool whole_rows,
+                                const ChildVisitor& visit) const;
   // Returns bytes that are equal exactly for tuples that match.
   Bytes MatchKey(Side side, const Row& values) const;
   const catalog::IndexDescriptor* FindChildIndex(Side side) const;

@@ -16,7 +16,7 @@ class InsertOp final : public DmlOp, public RowInserter {
       : DmlOp(state, node), insert_(node), written_keys_(*state) {}
 
   SqlStatus BeginInserts() override { return BeginChanges(); }
-  SqlStatus EndInserts() override { return triggers_.End(); }
+  SqlStatus EndInserts() override { return targets_.named().triggers.End(); }
 
   SqlStatus InsertBatch(std::span<const Row> inputs) override {
     if (!row_by_row_) return InsertTogether(inputs);
@@ -33,29 +33,29 @@ class InsertOp final : public DmlOp, public RowInserter {
  private:
   // The error is that of the first row that has one, as if they were inserted one by one.
   SqlStatus InsertTogether(std::span<const Row> inputs) {
-    std::vector<RowChange> changes;
+    std::vector<PlacedChange> changes;
     std::vector<size_t> sources;  // positions in `inputs`, parallel to `changes`
     SqlStatus invalid;
     for (failed_at_ = 0; failed_at_ < inputs.size(); ++failed_at_) {
-      SqlResult<Row> row = NewRow(inputs[failed_at_]);
+      SqlResult<PlacedChange> row = NewRow(inputs[failed_at_]);
       if (!row.ok()) {
         invalid = row.status();
         break;
       }
-      if (row->empty()) continue;
-      changes.push_back({{}, std::move(*row)});
+      if (row->to == nullptr) continue;
+      changes.push_back(std::move(*row));
       sources.push_back(failed_at_);
     }
     if (state_->txn().failure() != txn::FailureKind::kNone && !invalid.ok()) return invalid;
-    if (SqlStatus written = table().is_view() ? SqlStatus() : writer_.Apply(changes);
+    if (SqlStatus written = table().is_view() ? SqlStatus() : targets_.Write(changes);
         !written.ok()) {
-      failed_at_ = sources[std::min(writer_.failed_at(), sources.size() - 1)];
+      failed_at_ = sources[std::min(targets_.failed_at(), sources.size() - 1)];
       return written;
     }
     SQL_RETURN_IF_ERROR(invalid);
     for (size_t i = 0; i < changes.size(); ++i) {
-      SQL_RETURN_IF_ERROR(triggers_.AfterRow({}, changes[i].after));
-      SQL_RETURN_IF_ERROR(Return(changes[i].after, inputs[sources[i]]));
+      SQL_RETURN_IF_ERROR(targets_.AfterRow(changes[i]));
+      SQL_RETURN_IF_ERROR(Return(changes[i], inputs[sources[i]]));
     }
     return {};
   }
@@ -70,34 +70,49 @@ class InsertOp final : public DmlOp, public RowInserter {
                                });
   }
 
-  // Returns an empty row if the filter or a trigger rejects it.
-  SqlResult<Row> NewRow(const Row& input) {
+  // Returns a change without a table if the filter or a trigger rejects the row.
+  SqlResult<PlacedChange> NewRow(const Row& input) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     Row row(table().columns.size());
-    SQL_RETURN_IF_ERROR(Assign(insert_.set, input, &row));
+    SQL_RETURN_IF_ERROR(Assign(insert_.set, input, targets_.named(), &row));
     SQL_ASSIGN_OR_RETURN(const bool wanted, state_->Passes(insert_.filter, row));
-    if (!wanted) return Row();
-    SQL_ASSIGN_OR_RETURN(const bool kept, Prepare({}, &row));
-    if (!kept) return Row();
-    return row;
+    if (!wanted) return PlacedChange();
+    SQL_ASSIGN_OR_RETURN(PlacedChange change, targets_.PlaceNew(std::move(row)));
+    SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(&change));
+    if (!kept) return PlacedChange();
+    return change;
+  }
+
+  // An index of a partition stands for the partitioned index that it is attached to.
+  bool IsArbiter(const ChangeTarget& target, const catalog::IndexDescriptor& own) const {
+    if (insert_.any_arbiter) return true;
+    const catalog::IndexDescriptor* index = &own;
+    for (TableId at = target.table().id; at != table().id;) {
+      if (index->parent == 0) return false;
+      const auto above = state_->context.snapshot->FindIndexByOid(index->parent);
+      if (!above) return false;
+      at = above->table->id;
+      index = above->table->FindIndex(above->index);
+    }
+    return std::ranges::count(insert_.arbiters, index->id) > 0;
   }
 
   // Each row must see those before it, so they are written one by one, but their keys are fetched
   // together. A single row is locked before anything is read, to see what the lock's holder left.
   SqlStatus ResolveBatch(std::span<const Row> inputs) {
-    std::vector<Row> rows;
+    std::vector<PlacedChange> rows;
     std::vector<UniqueKey> all_keys;
     for (const Row& input : inputs) {
       SQL_ASSIGN_OR_RETURN(rows.emplace_back(), NewRow(input));
-      if (inputs.size() == 1 || rows.back().empty()) continue;
-      SQL_ASSIGN_OR_RETURN(const auto keys, writer_.UniqueKeysOf(rows.back()));
+      if (inputs.size() == 1 || rows.back().to == nullptr) continue;
+      SQL_ASSIGN_OR_RETURN(const auto keys, rows.back().to->writer.UniqueKeysOf(rows.back().row()));
       all_keys.insert(all_keys.end(), keys.begin(), keys.end());
     }
     fetched_.clear();
     SQL_RETURN_IF_ERROR(Fetch(all_keys, /*all=*/false));
     for (size_t i = 0; i < rows.size(); ++i) {
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      if (!rows[i].empty()) SQL_RETURN_IF_ERROR(InsertOrResolve(std::move(rows[i]), inputs[i]));
+      if (rows[i].to != nullptr) SQL_RETURN_IF_ERROR(InsertOrResolve(rows[i], inputs[i]));
     }
     return {};
   }
@@ -118,8 +133,10 @@ class InsertOp final : public DmlOp, public RowInserter {
     return {};
   }
 
-  SqlStatus InsertOrResolve(Row row, const Row& input) {
-    SQL_ASSIGN_OR_RETURN(const std::vector<UniqueKey> keys, writer_.UniqueKeysOf(row));
+  SqlStatus InsertOrResolve(const PlacedChange& change, const Row& input) {
+    ChangeTarget& target = *change.to;
+    const Row& row = change.rows.after;
+    SQL_ASSIGN_OR_RETURN(const std::vector<UniqueKey> keys, target.writer.UniqueKeysOf(row));
     txn::Txn& txn = state_->txn();
     const txn::Savepoint before_locks = txn.SetSavepoint();
     for (const UniqueKey& key : keys) {
@@ -134,28 +151,26 @@ class InsertOp final : public DmlOp, public RowInserter {
       const std::optional<Bytes>& value = fetched_.at(key.key);
       if (!value.has_value()) continue;
       all_free = false;
-      const std::vector<IndexId>& arbiters = insert_.arbiters;
-      if (std::find(arbiters.begin(), arbiters.end(), key.index->id) == arbiters.end()) continue;
+      if (!IsArbiter(target, *key.index)) continue;
       if (insert_.on_conflict == planner::ConflictAction::kNothing) {
         // Others may change and delete it: as in PostgreSQL it is not locked.
         txn.RollbackTo(before_locks);
         return state_->CertifyReads(node_, {key.key});
       }
-      SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(key, *value));
-      return UpdateExisting(std::move(existing), row, input);
+      SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(target, key, *value));
+      return UpdateExisting(&target, std::move(existing), row, input);
     }
-    for (const IndexId arbiter : insert_.arbiters) {
-      const catalog::IndexDescriptor& index = *table().FindIndex(arbiter);
-      if (!index.is_exclusion()) continue;
-      SQL_ASSIGN_OR_RETURN(const bool excluded, writer_.IsExcluded(index, row));
+    for (const catalog::IndexDescriptor& index : target.table().secondary) {
+      if (!index.is_exclusion() || !IsArbiter(target, index)) continue;
+      SQL_ASSIGN_OR_RETURN(const bool excluded, target.writer.IsExcluded(index, row));
       if (excluded) return {};
     }
-    return Write({{}, std::move(row)}, input, all_free);
+    return Write(change, input, all_free);
   }
 
   // Returns the row that has a key which is taken; `value` is what is stored under that key.
-  SqlResult<Row> ExistingRow(const UniqueKey& key, const Bytes& value) {
-    const catalog::TableCodec& codec = writer_.codec();
+  SqlResult<Row> ExistingRow(const ChangeTarget& target, const UniqueKey& key, const Bytes& value) {
+    const catalog::TableCodec& codec = target.writer.codec();
     Bytes row_key = key.key;
     Bytes row_bytes = value;
     if (!key.index->primary) {
@@ -181,47 +196,52 @@ class InsertOp final : public DmlOp, public RowInserter {
       if (!row->has_value()) return sql::InternalError("an index entry names a missing row");
       row_bytes = std::move(**row);
     }
-    Row existing(table().columns.size());
+    Row existing(target.table().columns.size());
     SQL_RETURN_IF_BASE_ERROR(
-        sql::RowDecoder(catalog::RowColumnsOf(table())).Decode(row_bytes, existing.data()));
+        sql::RowDecoder(catalog::RowColumnsOf(target.table())).Decode(row_bytes, existing.data()));
     return existing;
   }
 
-  SqlStatus UpdateExisting(Row existing, const Row& proposed, const Row& input) {
-    Row both = existing;
-    both.insert(both.end(), proposed.begin(), proposed.end());
+  SqlStatus UpdateExisting(ChangeTarget* target, Row existing, const Row& proposed,
+                           const Row& input) {
+    Row buffer;
+    Row both = target->AsNamed(existing, &buffer);
+    const Row& excluded = target->AsNamed(proposed, &buffer);
+    both.insert(both.end(), excluded.begin(), excluded.end());
+    both.push_back(Datum::Int(target->table().oid));
     // First, so that the statement's own condition never sees a row that the policies hide.
-    SQL_RETURN_IF_ERROR(CheckPolicies(binder::PolicyCheck::Moment::kConflict, existing));
+    SQL_RETURN_IF_ERROR(CheckPolicies(binder::PolicyCheck::Moment::kConflict, both));
     const uint64_t read_at = state_->before_images != nullptr ? state_->before_images->clock() : 0;
     SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(insert_.conflict_where, both));
     if (!passes) return {};
-    Row updated = existing;
-    SQL_RETURN_IF_ERROR(Assign(insert_.conflict_set, both, &updated));
-    SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(existing, &updated));
+    PlacedChange change{target, target, {std::move(existing), {}}};
+    change.rows.after = change.rows.before;
+    SQL_RETURN_IF_ERROR(Assign(insert_.conflict_set, both, *target, &change.rows.after));
+    SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(&change, /*may_move=*/false));
     if (!kept) return {};
-    if (row_by_row_)
-      SQL_RETURN_IF_ERROR(CheckNotChangedByCode(
-          *state_, writer_.codec().PrimaryKey(existing.data()), read_at, /*deletes=*/false));
-    return Write({std::move(existing), std::move(updated)}, input, false);
+    if (row_by_row_) SQL_RETURN_IF_ERROR(targets_.CheckUnchanged(change, read_at));
+    return Write(change, input, false);
   }
 
-  SqlStatus Write(const RowChange& change, const Row& input, bool known_free) {
-    SQL_RETURN_IF_ERROR(writer_.Apply({&change, 1}, known_free));
-    SQL_RETURN_IF_ERROR(triggers_.AfterRow(change.before, change.after));
+  SqlStatus Write(const PlacedChange& placed, const Row& input, bool known_free) {
+    const RowChange& change = placed.rows;
+    TableWriter& writer = placed.to->writer;
+    SQL_RETURN_IF_ERROR(writer.Apply({&change, 1}, known_free));
+    SQL_RETURN_IF_ERROR(targets_.AfterRow(placed));
     for (const Row* row : {&change.before, &change.after}) {
       if (row->empty()) continue;
-      SQL_ASSIGN_OR_RETURN(const auto outdated, writer_.UniqueKeysOf(*row));
+      SQL_ASSIGN_OR_RETURN(const auto outdated, writer.UniqueKeysOf(*row));
       for (const UniqueKey& key : outdated) fetched_.erase(key.key);
     }
     if (insert_.on_conflict == planner::ConflictAction::kUpdate) {
       SQL_RETURN_IF_ERROR(
-          written_keys_.Insert(writer_.codec().PrimaryKey(change.after.data())).status());
+          written_keys_.Insert(writer.codec().PrimaryKey(change.after.data())).status());
     }
     // In PostgreSQL an upserted row keeps the id of the transaction that locked it, which is not 0.
     const bool has_xmax = node_.returns_xmax && !change.before.empty();
     const uint32_t xmax =
         has_xmax ? std::max(1u, static_cast<uint32_t>(state_->txn().id().sequence)) : 0;
-    return Return(change.after, input, xmax);
+    return Return(placed, input, xmax);
   }
 
   const planner::Insert& insert_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "writer-node/executor/before_images.h"
+#include "writer-node/executor/change_targets.h"
 #include "writer-node/executor/foreign_key.h"
 #include "writer-node/executor/pending_checks.h"
 #include "writer-node/executor/table_writer.h"
@@ -82,59 +83,52 @@ class ReferentialAction {
       return {"54001", "foreign key actions are nested too deeply at constraint \"" +
                            rule_.constraint->name + "\""};
     }
-    TableWriter writer(state_, *events_.all_rules, rule_.child->id, depth);
-    const binder::TableRules& rules = events_.all_rules->at(rule_.child->id);
-    TableTriggers triggers(state_, rules);
+    ChangeTargets targets(state_, *events_.all_rules, rule_.child->id, depth);
     for (const ColumnId column : rule_.constraint->columns)
-      triggers.Assigns(static_cast<size_t>(rule_.child->ColumnPosition(column)));
+      targets.named().triggers.Assigns(static_cast<size_t>(rule_.child->ColumnPosition(column)));
     SQL_RETURN_IF_ERROR(
-        triggers.Begin(deletes ? catalog::kTriggerOnDelete : catalog::kTriggerOnUpdate));
-
-    ChangeList changes(state_);
+        targets.Begin(deletes ? catalog::kTriggerOnDelete : catalog::kTriggerOnUpdate));
+    const bool has_triggers = targets.HasTriggers();
     std::vector<Row> new_keys;
-    const auto collect = [&](size_t key, const Row& child) -> SqlResult<bool> {
-      RowChange change{child, {}};
-      if (!deletes) {
-        change.after = child;
-        SQL_RETURN_IF_ERROR(
-            SetReference(action, updated ? &new_keys[key] : nullptr, &change.after));
-        if (rules.triggers.empty()) SQL_RETURN_IF_ERROR(writer.Complete(&change.after));
+    const auto collect = [&](size_t key, catalog::Oid table, const Row& child) -> SqlResult<bool> {
+      SQL_ASSIGN_OR_RETURN(ChangeTarget* const target, targets.Find(table));
+      PlacedChange change{target, deletes ? nullptr : target, {child, deletes ? Row() : child}};
+      if (!deletes)
+        SQL_RETURN_IF_ERROR(SetReference(action, updated ? &new_keys[key] : nullptr, &change));
+      if (!has_triggers) {
+        SQL_RETURN_IF_ERROR(targets.BeforeRow(&change).status());
+        SQL_RETURN_IF_ERROR(targets.Complete(&change));
       }
-      SQL_RETURN_IF_ERROR(changes.Append(std::move(change)));
+      SQL_RETURN_IF_ERROR(targets.Queue(std::move(change)));
       return true;
     };
     SQL_RETURN_IF_ERROR(keys.ForEachBatch([&](std::vector<Row>& batch) {
       new_keys = CutOffNewKeys(&batch);
       return key_.ForEachChild(ForeignKey::Side::kParent, batch, true, collect);
     }));
-    return rules.triggers.empty() ? writer.ApplyAll(changes)
-                                  : ApplyWithTriggers(changes, &writer, &triggers);
+    return has_triggers ? ApplyWithTriggers(&targets) : targets.WriteQueued();
   }
 
-  SqlStatus ApplyWithTriggers(const ChangeList& changes, TableWriter* writer,
-                              TableTriggers* triggers) const {
+  SqlStatus ApplyWithTriggers(ChangeTargets* targets) const {
     const uint64_t read_at = state_->before_images->clock();
-    const bool row_by_row = triggers->RunsStatementsBeforeRows();
-    ChangeList kept(state_);
-    SQL_RETURN_IF_ERROR(changes.ForEachBatch([&](std::span<const RowChange> batch) -> SqlStatus {
-      for (RowChange change : batch) {
-        SQL_ASSIGN_OR_RETURN(const bool wanted, triggers->BeforeRow(change.before, &change.after));
+    const bool row_by_row = targets->RunsStatementsBeforeRows();
+    SQL_RETURN_IF_ERROR(targets->TakeQueued([&](std::span<PlacedChange> batch) -> SqlStatus {
+      for (PlacedChange& change : batch) {
+        SQL_ASSIGN_OR_RETURN(const bool wanted, targets->BeforeRow(&change));
         if (!wanted) continue;
-        if (!change.after.empty()) SQL_RETURN_IF_ERROR(writer->Complete(&change.after));
-        SQL_RETURN_IF_ERROR(CheckNotChangedByCode(*state_,
-                                                  writer->codec().PrimaryKey(change.before.data()),
-                                                  read_at, change.after.empty()));
-        SQL_RETURN_IF_ERROR(triggers->AfterRow(change.before, change.after));
-        SQL_RETURN_IF_ERROR(row_by_row ? writer->Apply({&change, 1})
-                                       : kept.Append(std::move(change)));
+        SQL_RETURN_IF_ERROR(targets->Complete(&change));
+        SQL_RETURN_IF_ERROR(targets->CheckUnchanged(change, read_at));
+        SQL_RETURN_IF_ERROR(targets->AfterRow(change));
+        SQL_RETURN_IF_ERROR(row_by_row ? targets->Write({&change, 1})
+                                       : targets->Queue(std::move(change)));
       }
       return {};
     }));
-    SQL_RETURN_IF_ERROR(writer->ApplyAll(kept));
-    return triggers->End();
+    SQL_RETURN_IF_ERROR(targets->WriteQueued());
+    return targets->named().triggers.End();
   }
 
-  SqlStatus SetReference(ForeignKeyAction action, const Row* new_key, Row* child) const {
+  SqlStatus SetReference(ForeignKeyAction action, const Row* new_key, PlacedChange* change) const {
     const catalog::ConstraintDescriptor& constraint = *rule_.constraint;
     const std::vector<ColumnId>& only = constraint.delete_set_columns;
     const auto& values = action == ForeignKeyAction::kCascade   ? rule_.cascades
@@ -146,7 +140,8 @@ class ReferentialAction {
           std::find(only.begin(), only.end(), column) == only.end()) {
         continue;
       }
-      Datum& value = (*child)[static_cast<size_t>(rule_.child->ColumnPosition(column))];
+      const auto position = static_cast<size_t>(rule_.child->ColumnPosition(column));
+      Datum& value = change->rows.after[change->to->PositionOf(position)];
       SQL_RETURN_IF_ERROR(sql::EvalInto(*values[i], state_->eval,
                                         new_key == nullptr ? nullptr : &(*new_key)[i], &value));
     }

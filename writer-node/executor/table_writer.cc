@@ -229,9 +229,11 @@ SqlStatus TableWriter::NoteReferences(const RowChange& change) {
 
 SqlStatus TableWriter::NoteLostKeys(const RowChange& change) {
   for (size_t i = 0; !change.before.empty() && i < rules_.inbound.size(); ++i) {
-    const std::vector<ColumnId>& columns = rules_.inbound[i].constraint->ref_columns;
+    const std::vector<ColumnId>& columns = rules_.inbound[i].referenced;
+    const bool moves = moved_ != nullptr && rules_.inbound[i].parent->is_partitioned();
+    const Row& now = moves ? *moved_ : change.after;
     Row before = ColumnValues(table(), columns, change.before);
-    Row after = change.after.empty() ? Row() : ColumnValues(table(), columns, change.after);
+    Row after = now.empty() ? Row() : ColumnValues(table(), columns, now);
     if (CountNulls(before) > 0 || AreIdentical(before, after)) continue;
     LostKeys& lost = events().lost[i];
     before.insert(before.end(), after.begin(), after.end());
@@ -280,6 +282,14 @@ SqlStatus TableWriter::Apply(std::span<const RowChange> changes, bool known_free
   SQL_ASSIGN_OR_RETURN(std::vector<Step> steps,
                        PrepareAll(changes, /*remove_old_keys=*/true, published.get()));
   return WriteAll(changes, std::move(steps), known_free, published.get());
+}
+
+SqlStatus TableWriter::MoveOut(const Row& row, const Row& moved) {
+  const RowChange removal{row, {}};
+  moved_ = &moved;
+  SqlStatus status = Apply({&removal, 1});
+  moved_ = nullptr;
+  return status;
 }
 
 // A batch that takes a unique key waits until all batches have given up their old keys.

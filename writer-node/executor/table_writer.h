@@ -48,6 +48,9 @@ class TableWriter {
   SqlStatus Apply(std::span<const RowChange> changes, bool known_free = false);
   // Does the same for any number of changes, in bounded memory.
   SqlStatus ApplyAll(const ChangeList& changes);
+  // Deletes a row that an update takes to another partition, where it becomes `moved`. To a foreign
+  // key that references a partitioned table, that is an update.
+  SqlStatus MoveOut(const Row& row, const Row& moved);
   // Returns the position of the change that Apply() failed at.
   size_t failed_at() const { return current_; }
 
@@ -94,6 +97,7 @@ class TableWriter {
   const int update_depth_;
   ChangeEvents* events_ = nullptr;  // made at first use
   size_t current_ = 0;
+  const Row* moved_ = nullptr;  // during MoveOut()
 };
 
 }  // namespace borealis::executor

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/executor/before_images.h"
 #include "writer-node/executor/code_host.h"
 #include "writer-node/executor/statement_changes.h"
@@ -79,9 +80,7 @@ SqlResult<bool> TableTriggers::Fires(const binder::TriggerRule& rule, uint32_t t
   return state_->Passes(rule.when, both);
 }
 
-SqlStatus TableTriggers::Begin(uint32_t events) {
-  events_ = events;
-  if (rules_.triggers.empty()) return {};
+void TableTriggers::AssignGenerated() {
   // A generated column is assigned with any column that it reads.
   for (const auto& [position, expr] : rules_.generated) {
     bool follows = false;
@@ -92,6 +91,18 @@ SqlStatus TableTriggers::Begin(uint32_t events) {
     });
     if (follows) Assigns(position);
   }
+}
+
+void TableTriggers::BeginBelow(const TableTriggers& named) {
+  if (rules_.triggers.empty()) return;
+  assigned_ = catalog::SameColumnsIn(*named.rules_.table, named.assigned_, *rules_.table);
+  AssignGenerated();
+}
+
+SqlStatus TableTriggers::Begin(uint32_t events) {
+  events_ = events;
+  if (rules_.triggers.empty()) return {};
+  AssignGenerated();
   for (const uint32_t event :
        {catalog::kTriggerOnInsert, catalog::kTriggerOnUpdate, catalog::kTriggerOnDelete}) {
     for (const binder::TriggerRule& rule : rules_.triggers) {
@@ -105,11 +116,11 @@ SqlStatus TableTriggers::Begin(uint32_t events) {
   return {};
 }
 
-bool TableTriggers::RunsStatementsBeforeRows() const {
-  return std::ranges::any_of(rules_.triggers, [this](const binder::TriggerRule& rule) {
+bool TableTriggers::RunsStatementsBeforeRows(uint32_t events) const {
+  return std::ranges::any_of(rules_.triggers, [&](const binder::TriggerRule& rule) {
     constexpr uint32_t kBeforeRow = catalog::kTriggerBefore | catalog::kTriggerForEachRow;
     const uint32_t type = rule.trigger->type;
-    return (type & kBeforeRow) == kBeforeRow && (type & events_) != 0 &&
+    return (type & kBeforeRow) == kBeforeRow && (type & events) != 0 &&
            state_->context.code->RunsStatements(rule.trigger->function);
   });
 }
@@ -145,15 +156,22 @@ SqlStatus TableTriggers::KeepTransition(std::unique_ptr<RowStore>* store, const 
 
 SqlStatus TableTriggers::AfterRow(const Row& old_row, const Row& new_row) {
   const uint32_t event = EventOfChange(old_row, new_row);
-  bool keeps_old = false, keeps_new = false;
   for (const binder::TriggerRule& rule : rules_.triggers) {
-    keeps_old |= (rule.trigger->type & event) != 0 && !rule.trigger->old_table.empty();
-    keeps_new |= (rule.trigger->type & event) != 0 && !rule.trigger->new_table.empty();
     SQL_ASSIGN_OR_RETURN(const bool fires,
                          Fires(rule, catalog::kTriggerForEachRow, event, old_row, new_row));
     if (fires)
       SQL_RETURN_IF_ERROR(queue().events_.Append(
           TriggerEvent{rules_.table->id, rule.trigger->oid, event, old_row, new_row}.ToRow()));
+  }
+  return {};
+}
+
+SqlStatus TableTriggers::KeepTransitions(const Row& old_row, const Row& new_row) {
+  const uint32_t event = EventOfChange(old_row, new_row);
+  bool keeps_old = false, keeps_new = false;
+  for (const binder::TriggerRule& rule : rules_.triggers) {
+    keeps_old |= (rule.trigger->type & event) != 0 && !rule.trigger->old_table.empty();
+    keeps_new |= (rule.trigger->type & event) != 0 && !rule.trigger->new_table.empty();
   }
   if (!keeps_old && !keeps_new) return {};
   TriggerQueue::Transition& transition = queue().transitions_[{rules_.table->id, event}];

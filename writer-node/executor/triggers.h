@@ -48,17 +48,22 @@ class TableTriggers {
 
   // Says that the part assigns this column, for UPDATE OF. Call it before Begin().
   void Assigns(size_t position) {
-    if (!rules_.triggers.empty()) assigned_.push_back(rules_.table->columns[position].id);
+    if (!rules_.triggers.empty() || rules_.family != nullptr)
+      assigned_.push_back(rules_.table->columns[position].id);
   }
   // Fires the BEFORE STATEMENT triggers. `events` are bits of catalog::kTriggerOn...
   SqlStatus Begin(uint32_t events);
+  // Stands for Assigns() and Begin() in a table below the one that the statement names.
+  void BeginBelow(const TableTriggers& named);
   // Returns whether a trigger that fires before a row is changed can read or write rows.
-  bool RunsStatementsBeforeRows() const;
+  bool RunsStatementsBeforeRows(uint32_t events) const;
   // Fires BEFORE ROW and INSTEAD OF triggers, which may change the new row. Returns false to skip
   // the row.
   SqlResult<bool> BeforeRow(const Row& old_row, Row* new_row);
   // Queues the AFTER ROW triggers of a complete change.
   SqlStatus AfterRow(const Row& old_row, const Row& new_row);
+  // Adds a complete change to the transition tables that a trigger asks for.
+  SqlStatus KeepTransitions(const Row& old_row, const Row& new_row);
   // Queues the AFTER STATEMENT triggers.
   SqlStatus End();
 
@@ -67,6 +72,7 @@ class TableTriggers {
   SqlResult<bool> Fires(const binder::TriggerRule& rule, uint32_t timing, uint32_t event,
                         const Row& old_row, const Row& new_row);
   SqlStatus KeepTransition(std::unique_ptr<RowStore>* store, const Row& row);
+  void AssignGenerated();
   TriggerQueue& queue();
 
   ExecState* const state_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "writer-node/binder/family.h"
 #include "writer-node/executor/batched_input.h"
 #include "writer-node/executor/operators.h"
 #include "writer-node/executor/sort.h"
@@ -172,16 +173,23 @@ class LockRowsOp final : public Operator {
   }
 
  private:
+  SqlResult<Bytes> KeyToLock(const planner::LockTarget& target, const Row& row) {
+    std::vector<Datum> key;
+    for (int slot : target.key_slots) {
+      key.push_back(row[static_cast<size_t>(slot)]);
+      // The binder locks nothing on the nullable side of an outer join: it was not read.
+      if (key.back().is_null()) return sql::InternalError("a row to be locked has no key");
+    }
+    if (target.family == nullptr) return state_->codec(target.table).primary().KeyOfValues(key);
+    const size_t member = target.family->by_oid.at(static_cast<catalog::Oid>(key[0].int_value()));
+    return state_->codec(target.family->members[member].table)
+        .PrimaryKey(key[1].record_value().fields.data());
+  }
+
   // False: SKIP LOCKED passed over it.
   SqlResult<bool> LockAll(const Row& row) {
     for (const planner::LockTarget& target : node_.targets) {
-      std::vector<Datum> key;
-      for (int slot : target.key_slots) {
-        key.push_back(row[static_cast<size_t>(slot)]);
-        // The binder locks nothing on the nullable side of an outer join: it was not read.
-        if (key.back().is_null()) return sql::InternalError("a row to be locked has no key");
-      }
-      Bytes bytes = state_->codec(target.table).primary().KeyOfValues(key);
+      SQL_ASSIGN_OR_RETURN(const Bytes bytes, KeyToLock(target, row));
       auto locked = state_->txn().LockRow(bytes, KindOf(target.strength), PolicyOf(target.wait));
       if (!locked.ok()) return state_->TxnError(locked.status());
       if (!*locked) return false;

@@ -13,55 +13,46 @@ class ChangingOp : public DmlOp {
   using DmlOp::DmlOp;
 
  protected:
-  // Returns an empty change for none.
-  virtual SqlResult<RowChange> ChangeOf(const Row& input, KeySet* changed) = 0;
+  // Returns a change without tables for none.
+  virtual SqlResult<PlacedChange> ChangeOf(const Row& input, KeySet* changed) = 0;
 
   // Returns whether the statement has not changed this row before, and notes it as changed.
-  SqlResult<bool> IsFirstChange(const Row& row, KeySet* changed) {
+  SqlResult<bool> IsFirstChange(const PlacedChange& change, KeySet* changed) {
     if (table().is_view()) return true;
-    const Bytes key = writer_.codec().PrimaryKey(row.data());
+    const Bytes key = change.from->writer.codec().PrimaryKey(change.rows.before.data());
     SQL_ASSIGN_OR_RETURN(const bool by_other, ChangedByOtherPart(key));
     if (by_other) return false;
     return changed->Insert(key);
   }
 
- private:
-  SqlStatus CheckUnchanged(const RowChange& change) const {
-    if (change.before.empty()) return {};
-    return CheckNotChangedByCode(*state_, writer_.codec().PrimaryKey(change.before.data()), 0,
-                                 change.after.empty());
+  // Turns the delete that OldRow() has returned into an update.
+  SqlStatus Update(const planner::Assignments& set, const Row& input, PlacedChange* change) {
+    change->to = change->from;
+    change->rows.after = change->rows.before;
+    return Assign(set, input, *change->to, &change->rows.after);
   }
 
+ private:
   SqlStatus Run(const Spool& inputs) final {
-    ChangeList changes(state_);
     KeySet changed(*state_);
     RowStore::Reader reader = inputs.NewReader();
     for (size_t i = 0; i < inputs.size(); ++i) {
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
       SQL_ASSIGN_OR_RETURN(const Row* input, reader.At(i));
-      SQL_ASSIGN_OR_RETURN(RowChange change, ChangeOf(*input, &changed));
-      if (change.before.empty() && change.after.empty()) continue;
-      SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(change.before, &change.after));
+      SQL_ASSIGN_OR_RETURN(PlacedChange change, ChangeOf(*input, &changed));
+      if (change.from == nullptr && change.to == nullptr) continue;
+      SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(&change));
       if (!kept) continue;
       if (row_by_row_ && !table().is_view()) {
-        SQL_RETURN_IF_ERROR(CheckUnchanged(change));
-        SQL_RETURN_IF_ERROR(writer_.Apply({&change, 1}));
+        SQL_RETURN_IF_ERROR(targets_.CheckUnchanged(change, 0));
+        SQL_RETURN_IF_ERROR(targets_.Write({&change, 1}));
       }
-      SQL_RETURN_IF_ERROR(triggers_.AfterRow(change.before, change.after));
-      SQL_RETURN_IF_ERROR(Return(change.after.empty() ? change.before : change.after, *input));
-      if (row_by_row_) continue;
-      SQL_RETURN_IF_ERROR(changes.Append(std::move(change)));
+      SQL_RETURN_IF_ERROR(targets_.AfterRow(change));
+      SQL_RETURN_IF_ERROR(Return(change, *input));
+      if (!row_by_row_) SQL_RETURN_IF_ERROR(targets_.Queue(std::move(change)));
     }
-    if (row_by_row_) return {};
     // A BEFORE STATEMENT trigger may have changed some of the rows.
-    if (state_->plan.code.runs) {
-      SQL_RETURN_IF_ERROR(
-          changes.ForEachBatch([this](std::span<const RowChange> batch) -> SqlStatus {
-            for (const RowChange& change : batch) SQL_RETURN_IF_ERROR(CheckUnchanged(change));
-            return {};
-          }));
-    }
-    return writer_.ApplyAll(changes);
+    return state_->plan.code.runs ? targets_.WriteQueued(0) : targets_.WriteQueued();
   }
 };
 
@@ -72,14 +63,11 @@ class UpdateOrDeleteOp final : public ChangingOp {
       : ChangingOp(state, node), set_(set) {}
 
  private:
-  SqlResult<RowChange> ChangeOf(const Row& input, KeySet* changed) override {
-    RowChange change{OldRow(input), {}};
-    SQL_ASSIGN_OR_RETURN(const bool first, IsFirstChange(change.before, changed));
-    if (!first) return RowChange();  // a row that FROM joins twice is changed once
-    if (set_ != nullptr) {
-      change.after = change.before;
-      SQL_RETURN_IF_ERROR(Assign(*set_, input, &change.after));
-    }
+  SqlResult<PlacedChange> ChangeOf(const Row& input, KeySet* changed) override {
+    SQL_ASSIGN_OR_RETURN(PlacedChange change, OldRow(input));
+    SQL_ASSIGN_OR_RETURN(const bool first, IsFirstChange(change, changed));
+    if (!first) return PlacedChange();  // a row that FROM joins twice is changed once
+    if (set_ != nullptr) SQL_RETURN_IF_ERROR(Update(*set_, input, &change));
     return change;
   }
 
@@ -91,29 +79,34 @@ class MergeOp final : public ChangingOp {
   MergeOp(ExecState* state, const planner::Merge& node) : ChangingOp(state, node), merge_(node) {}
 
  private:
-  SqlResult<RowChange> ChangeOf(const Row& input, KeySet* changed) override {
-    // A key column is null only where the join found no target row.
-    const auto key_position = static_cast<size_t>(writer_.codec().primary().positions()[0]);
-    const bool matched = !input[node_.old_slots[key_position]].is_null();
+  // A key column, or tableoid, is null only where the join found no target row.
+  bool IsMatched(const Row& input) {
+    if (!node_.family_slots.empty()) return !input[node_.family_slots[0]].is_null();
+    const int key = targets_.named().writer.codec().primary().positions()[0];
+    return !input[node_.old_slots[static_cast<size_t>(key)]].is_null();
+  }
+
+  SqlResult<PlacedChange> ChangeOf(const Row& input, KeySet* changed) override {
+    const bool matched = IsMatched(input);
     SQL_ASSIGN_OR_RETURN(const planner::MergeWhen* when, FirstThatApplies(matched, input));
-    RowChange change;
-    if (when == nullptr || when->action == parser::MergeAction::kNothing) return change;
-    if (matched) {
-      change.before = OldRow(input);
-      SQL_ASSIGN_OR_RETURN(const bool first, IsFirstChange(change.before, changed));
-      if (!first) {
-        return SqlStatus("21000", "MERGE command cannot affect row a second time")
-            .WithHint("Ensure that not more than one source row matches any one target row.");
-      }
-      using enum binder::PolicyCheck::Moment;
-      SQL_RETURN_IF_ERROR(
-          CheckPolicies(when->action == parser::MergeAction::kDelete ? kMergeDelete : kMergeUpdate,
-                        change.before));
+    if (when == nullptr || when->action == parser::MergeAction::kNothing) return PlacedChange();
+    Row row;
+    if (!matched) {
+      row.resize(table().columns.size());
+      SQL_RETURN_IF_ERROR(Assign(when->set, input, targets_.named(), &row));
+      return targets_.PlaceNew(std::move(row));
     }
-    if (when->action != parser::MergeAction::kDelete) {
-      change.after = matched ? change.before : Row(table().columns.size());
-      SQL_RETURN_IF_ERROR(Assign(when->set, input, &change.after));
+    SQL_ASSIGN_OR_RETURN(PlacedChange change, OldRow(input));
+    SQL_ASSIGN_OR_RETURN(const bool first, IsFirstChange(change, changed));
+    if (!first) {
+      return SqlStatus("21000", "MERGE command cannot affect row a second time")
+          .WithHint("Ensure that not more than one source row matches any one target row.");
     }
+    using enum binder::PolicyCheck::Moment;
+    const bool deletes = when->action == parser::MergeAction::kDelete;
+    SQL_RETURN_IF_ERROR(CheckPolicies(deletes ? kMergeDelete : kMergeUpdate,
+                                      change.from->AsNamed(change.rows.before, &row)));
+    if (!deletes) SQL_RETURN_IF_ERROR(Update(when->set, input, &change));
     return change;
   }
 

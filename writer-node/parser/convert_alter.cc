@@ -79,13 +79,6 @@ constexpr PlainAction kPlainActions[] = {
 
 const char* UnsupportedCommandName(::AlterTableType subtype) {
   switch (subtype) {
-    case AT_AddInherit:
-    case AT_DropInherit:
-      return "table inheritance";
-    case AT_AttachPartition:
-    case AT_DetachPartition:
-    case AT_DetachPartitionFinalize:
-      return "partitioning";
     case AT_AddOf:
     case AT_DropOf:
       return "a typed table";
@@ -185,6 +178,7 @@ StatementPtr Converter::ConvertAlterTable(const ::AlterTableStmt* node) {
   out->if_exists = node->missing_ok;
   ForEach<::AlterTableCmd>(node->cmds, [&](const ::AlterTableCmd* command) {
     out->commands.push_back(ConvertAlterCommand(command));
+    out->commands.back().only = out->table.only;
   });
   return out;
 }
@@ -201,7 +195,7 @@ AlterCommand Converter::ConvertAlterCommand(const ::AlterTableCmd* node) {
     out.cascade |= node->subtype == AT_DisableTrigAll;
     return out;
   }
-  if (ConvertColumnCommand(*this, node, &out)) return out;
+  if (ConvertColumnCommand(*this, node, &out) || ConvertInheritanceCommand(node, &out)) return out;
   switch (node->subtype) {
     case AT_AddColumn:
       out.action = AlterAction::kAddColumn;

@@ -212,8 +212,7 @@ ColumnDef Converter::ConvertColumn(const ::ColumnDef* node) {
   ColumnDef out;
   out.name = Text(node->colname);
   out.location = node->location;
-  if (node->typeName == nullptr) Unsupported("a column without a type", node->location);
-  out.type = ConvertType(node->typeName);
+  if (node->typeName != nullptr) out.type = ConvertType(node->typeName);
   if (node->compression != nullptr) Unsupported("COMPRESSION", node->location);
   if (node->fdwoptions != nullptr) Unsupported("OPTIONS of a column", node->location);
   if (node->collClause != nullptr) out.collation = ConvertName(node->collClause->collname);
@@ -231,9 +230,11 @@ StatementPtr Converter::ConvertCreateTable(const ::CreateStmt* node) {
   auto out = std::make_unique<CreateTableStmt>();
   out->table = ConvertRelation(node->relation);
   out->if_not_exists = node->if_not_exists;
-  if (node->partspec != nullptr) Unsupported("PARTITION BY", out->table.location);
-  if (node->partbound != nullptr) Unsupported("PARTITION OF", out->table.location);
-  if (node->inhRelations != nullptr) Unsupported("INHERITS", out->table.location);
+  if (node->partspec != nullptr) out->partition_by = ConvertPartitionSpec(node->partspec);
+  if (node->partbound != nullptr) out->bound = ConvertPartitionBound(node->partbound);
+  ForEach<::RangeVar>(node->inhRelations, [&](const ::RangeVar* parent) {
+    out->parents.push_back(ConvertRelation(parent));
+  });
   if (node->ofTypename != nullptr) Unsupported("CREATE TABLE ... OF", out->table.location);
   out->on_commit = ConvertOnCommit(node->oncommit);
   CheckTablespace(node->tablespacename);

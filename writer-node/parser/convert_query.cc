@@ -109,6 +109,7 @@ RelationName ConvertRelation(const ::RangeVar* node) {
                    node->location};
   out.temporary = node->relpersistence == RELPERSISTENCE_TEMP;
   out.unlogged = node->relpersistence == RELPERSISTENCE_UNLOGGED;
+  out.only = !node->inh;
   return out;
 }
 

@@ -6,6 +6,7 @@
 #include "common/sql/key.h"
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/planner/family.h"
 #include "writer-node/planner/index_paths.h"
 #include "writer-node/planner/selectivity.h"
 
@@ -314,6 +315,7 @@ void Planner::FillAccess(const binder::From& from, TableAccess* access, PlanNode
 Rel Planner::PlanTable(const binder::From& from, std::vector<Conjunct*> conjuncts,
                        const SortRequest* sort) {
   if (from.table->is_virtual) return PlanVirtualTable(*this, from, conjuncts);
+  if (from.family != nullptr) return PlanFamily(*this, from, conjuncts, sort);
   const std::vector<const sql::Expr*> conditions = MovableConditions(conjuncts);
   IndexPathFinder finder(*this, from);
   std::vector<IndexPath> paths = finder.FindAll(conditions);

@@ -11,6 +11,16 @@ std::vector<int> JoinedIds(std::vector<int> first, const std::vector<int>& secon
   return first;
 }
 
+std::vector<size_t> SlotsOfColumns(const std::vector<binder::BoundColumn>& columns,
+                                   const std::vector<int>& ids) {
+  std::vector<size_t> slots;
+  for (const binder::BoundColumn& column : columns) {
+    slots.push_back(
+        static_cast<size_t>(std::find(ids.begin(), ids.end(), column.id) - ids.begin()));
+  }
+  return slots;
+}
+
 Assignments LowerAssignments(Planner& planner, const binder::BoundAssignments& set,
                              std::vector<int> ids) {
   Assignments out;
@@ -38,9 +48,15 @@ Rel PlanInsertSource(Planner& planner, const binder::BoundModify& insert) {
   return rel;
 }
 
+const std::vector<binder::BoundColumn>& SystemColumnsOfTarget(const binder::BoundModify& modify) {
+  const binder::From& first = *modify.from[0];
+  return (modify.kind == binder::ModifyKind::kMerge ? *first.right : first).system_columns;
+}
+
 // Plans the rows to change, with all columns of the target.
 Rel PlanTargetRows(Planner& planner, const binder::BoundModify& modify) {
   for (const binder::BoundColumn& column : modify.old_columns) planner.used_.insert(column.id);
+  for (const auto& column : SystemColumnsOfTarget(modify)) planner.used_.insert(column.id);
   std::vector<Conjunct> conjuncts;
   if (modify.where != nullptr) planner.AddConjuncts(*modify.where, &conjuncts);
   std::vector<const binder::From*> items;
@@ -56,8 +72,9 @@ std::unique_ptr<DmlNode> MakeInsert(Planner& planner, const binder::BoundModify&
   node->filter = LowerIfAny(planner, insert.where, IdsOf(insert.new_columns));
   node->on_conflict = static_cast<ConflictAction>(insert.on_conflict);
   node->arbiters = insert.arbiters;
-  const std::vector<int> both =
-      JoinedIds(IdsOf(insert.old_columns), IdsOf(insert.excluded_columns));
+  node->any_arbiter = insert.any_arbiter;
+  std::vector<int> both = JoinedIds(IdsOf(insert.old_columns), IdsOf(insert.excluded_columns));
+  both.push_back(insert.table_oid);
   node->conflict_set = LowerAssignments(planner, insert.conflict_set, both);
   node->conflict_where = LowerIfAny(planner, insert.conflict_where, both);
   return node;
@@ -96,9 +113,9 @@ PlanPtr PlanModify(Planner& planner, const binder::BoundModify& modify) {
   node->table = modify.table;
   node->alias = modify.alias;
   node->rules = modify.rules;
-  for (size_t i = 0; !inserts && i < modify.old_columns.size(); ++i) {
-    const auto at = std::find(source.ids.begin(), source.ids.end(), modify.old_columns[i].id);
-    node->old_slots.push_back(static_cast<size_t>(at - source.ids.begin()));
+  if (!inserts) {
+    node->old_slots = SlotsOfColumns(modify.old_columns, source.ids);
+    node->family_slots = SlotsOfColumns(SystemColumnsOfTarget(modify), source.ids);
   }
   for (const auto& [view, condition] : modify.view_checks) {
     node->view_checks.emplace_back(view, planner.Lower(*condition, IdsOf(modify.new_columns)));
@@ -110,7 +127,7 @@ PlanPtr PlanModify(Planner& planner, const binder::BoundModify& modify) {
   const bool deletes = modify.kind == binder::ModifyKind::kDelete;
   std::vector<int> ids =
       JoinedIds(IdsOf(deletes ? modify.old_columns : modify.new_columns), source.ids);
-  ids.push_back(modify.xmax);
+  ids.insert(ids.end(), {modify.xmax, modify.table_oid});
   node->returns_xmax = planner.used_.contains(modify.xmax);
   for (const binder::OutputColumn& output : modify.returning) {
     node->returning.push_back(planner.Lower(*output.expr, ids));

@@ -141,8 +141,8 @@ class FamilyPlanner {
     }
     if (sorted) rel.order = sort->columns;
     for (const OrderedColumn& column : rel.order) {
-      const auto slot = std::ranges::find(rel.ids, column.id) - rel.ids.begin();
       if (members.size() < 2) break;
+      const auto slot = std::ranges::find(rel.ids, column.id) - rel.ids.begin();
       node_->order.push_back({static_cast<int>(slot), column.descending, column.nulls_first});
     }
     rel.node = std::move(node_);

@@ -323,7 +323,7 @@ Estimate EstimateTable(Planner& planner, const binder::From& from,
 std::optional<AccessPath> LookupPath(Planner& planner, const JoinLeaf& leaf,
                                      const std::vector<Conjunct*>& on) {
   const binder::From* from = leaf.table();
-  if (from == nullptr) return std::nullopt;
+  if (from == nullptr || from->family != nullptr) return std::nullopt;
   std::vector<Conjunct*> all = on;
   all.insert(all.end(), leaf.own.begin(), leaf.own.end());
   const double rows = planner.RowCount(*from->table);

@@ -172,10 +172,13 @@ class QueryFinisher {
 
   void AddLockKeys(const binder::LockSpec& lock, Project* project) {
     const binder::From* from = LockedItem(query_, lock);
-    LockTarget target{from->table, {}, lock.strength, lock.wait};
+    LockTarget target{from->table, {}, lock.strength, lock.wait, from->family};
+    std::vector<binder::BoundColumn> key = from->system_columns;
     for (const auto& part : from->table->primary.columns) {
-      const auto& column =
-          from->columns[static_cast<size_t>(from->table->ColumnPosition(part.column))];
+      if (from->family != nullptr) break;
+      key.push_back(from->columns[static_cast<size_t>(from->table->ColumnPosition(part.column))]);
+    }
+    for (const binder::BoundColumn& column : key) {
       target.key_slots.push_back(static_cast<int>(project->exprs.size()));
       project->exprs.push_back(planner_.Lower(
           *sql::MakeColumn(static_cast<uint32_t>(column.id), column.type), rel_.ids));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/reference_key.h"
 #include "writer-node/catalog/statistics.h"
 #include "writer-node/planner/key_condition.h"
@@ -230,8 +231,19 @@ class ShareEstimator {
 
 double Planner::RowCount(const catalog::TableDescriptor& table) {
   if (options_.stats) return std::max(1.0, options_.stats(table).row_count);
-  const auto analyzed = catalog::TableStatistics(*statement_->catalog, table).rows();
-  return std::max(kAnalyzedRowsMin, analyzed.value_or(TableStats().row_count));
+  const catalog::CatalogSnapshot& catalog = *statement_->catalog;
+  const auto own_rows = [&catalog](const catalog::TableDescriptor& each) {
+    if (each.is_partitioned()) return 0.0;
+    return catalog::TableStatistics(catalog, each).rows().value_or(TableStats().row_count);
+  };
+  if (!table.heads_family()) return std::max(kAnalyzedRowsMin, own_rows(table));
+  const auto [entry, is_new] = family_rows_.try_emplace(table.id, 0);
+  if (is_new) {
+    entry->second = own_rows(table);
+    for (const auto& below : catalog::DescendantsOf(catalog, table))
+      entry->second += own_rows(*below);
+  }
+  return std::max(kAnalyzedRowsMin, entry->second);
 }
 
 double Selectivity(Planner& planner, const binder::From& from,

@@ -1,9 +1,11 @@
 #include "writer-node/session/table_commands.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "writer-node/catalog/analyzer.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/session/access/catalog_change.h"
 #include "writer-node/session/table_locks.h"
 
@@ -73,7 +75,7 @@ SqlResult<std::vector<catalog::TablePtr>> TablesToMaintain(StatementContext& con
     if (!MayMaintain(*snapshot, access, *table)) {
       context.Warn("01000", skipping + "only table or database owner can " + verb + " it");
     } else if (!table->is_virtual) {
-      tables.push_back(table);
+      std::ranges::move(catalog::LeavesOf(*snapshot, table), std::back_inserter(tables));
     }
   }
   return tables;
@@ -105,9 +107,22 @@ SqlStatus AwaitDdl(StatementContext& context, const parser::VacuumStmt& stmt,
   return {};
 }
 
-// Locks a table, or a view and all that it reads, which its owner must be allowed to lock.
+SqlStatus LockOneTable(txn::Txn* txn, const catalog::CatalogSnapshot& snapshot,
+                       const catalog::TableDescriptor& table, const parser::LockStmt& stmt) {
+  const auto kind =
+      static_cast<wire::LockKind>(static_cast<int>(wire::LockKind::kAccessShare) + stmt.mode - 1);
+  const Status status = txn->LockTable(
+      table.id, kind, stmt.nowait ? txn::WaitPolicy::kNoWait : txn::WaitPolicy::kWait,
+      table.has_storage() ? table.primary.id : IndexId());
+  SQL_RETURN_IF_ERROR(executor::FromTxn(status, *txn, &snapshot));
+  if (!txn->waits()) SQL_RETURN_IF_BASE_ERROR(catalog::Catalog::UseTable(txn, table));
+  return {};
+}
+
+// Locks a table with those below it, or a view and all that it reads, which its owner must be
+// allowed to lock.
 SqlStatus LockWithSources(txn::Txn* txn, const catalog::CatalogSnapshot& snapshot,
-                          const catalog::TableDescriptor& table, catalog::Oid role,
+                          const catalog::TableDescriptor& table, bool only, catalog::Oid role,
                           const parser::LockStmt& stmt, std::set<TableId>* seen) {
   uint32_t sufficient =
       catalog::kUpdatePrivilege | catalog::kDeletePrivilege | catalog::kTruncatePrivilege;
@@ -117,17 +132,15 @@ SqlStatus LockWithSources(txn::Txn* txn, const catalog::CatalogSnapshot& snapsho
     return catalog::PermissionDenied(catalog::RelationKindName(table.kind), table.name);
   }
   if (table.is_virtual || !seen->insert(table.id).second) return {};
-  const auto kind =
-      static_cast<wire::LockKind>(static_cast<int>(wire::LockKind::kAccessShare) + stmt.mode - 1);
-  const Status status = txn->LockTable(
-      table.id, kind, stmt.nowait ? txn::WaitPolicy::kNoWait : txn::WaitPolicy::kWait,
-      table.has_storage() ? table.primary.id : IndexId());
-  SQL_RETURN_IF_ERROR(executor::FromTxn(status, *txn, &snapshot));
-  if (!txn->waits()) SQL_RETURN_IF_BASE_ERROR(catalog::Catalog::UseTable(txn, table));
+  SQL_RETURN_IF_ERROR(LockOneTable(txn, snapshot, table, stmt));
+  for (const catalog::TablePtr& below : catalog::DescendantsOf(snapshot, table)) {
+    if (!only) SQL_RETURN_IF_ERROR(LockOneTable(txn, snapshot, *below, stmt));
+  }
   for (const catalog::ViewRelation& relation : table.view.relations) {
     const catalog::TablePtr source = snapshot.FindTableByOid(relation.oid);
     if (source == nullptr || source->kind == catalog::RelationKind::kMaterializedView) continue;
-    SQL_RETURN_IF_ERROR(LockWithSources(txn, snapshot, *source, table.owner, stmt, seen));
+    SQL_RETURN_IF_ERROR(
+        LockWithSources(txn, snapshot, *source, /*only=*/false, table.owner, stmt, seen));
   }
   return {};
 }
@@ -140,8 +153,8 @@ SqlStatus LockNamedTables(StatementContext& context, const parser::LockStmt& stm
     if (table == nullptr || table->kind == catalog::RelationKind::kMaterializedView) {
       return {"42809", "cannot lock relation " + InQuotes(name.name)};
     }
-    SQL_RETURN_IF_ERROR(
-        LockWithSources(context.txn(), *snapshot, *table, context.current_role(), stmt, &seen));
+    SQL_RETURN_IF_ERROR(LockWithSources(context.txn(), *snapshot, *table, name.only,
+                                        context.current_role(), stmt, &seen));
   }
   return {};
 }

@@ -31,7 +31,7 @@ SqlStatus GetExpression(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return ReturnOptional(text, out);
 }
 
-// Serves the functions that describe a kind of object of which there are none, such as partitions.
+// Serves the functions that describe a kind of object of which there are none.
 SqlStatus NoSuchObject(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return {};
 }
@@ -239,11 +239,12 @@ void AddDefinitionFunctions(RegistryBuilder* b) {
         .defaults = 1;
   }
   b->Stable("pg_get_viewdef", {kOid, kInt4}, kText, GetDefinition<DefinitionKind::kView>);
-  for (const char* name : {"pg_get_partkeydef", "pg_get_partition_constraintdef",
-                           "pg_get_statisticsobjdef", "pg_get_statisticsobjdef_columns"}) {
+  b->Stable("pg_get_partkeydef", {kOid}, kText, GetDefinition<DefinitionKind::kPartitionKey>);
+  b->Stable("pg_get_partition_constraintdef", {kOid}, kText,
+            GetDefinition<DefinitionKind::kPartitionConstraint>);
+  for (const char* name : {"pg_get_statisticsobjdef", "pg_get_statisticsobjdef_columns"}) {
     b->Stable(name, {kOid}, kText, NoSuchObject);
   }
-  b->Stable("pg_partition_root", {kRegclass}, kRegclass, NoSuchObject);
   b->Stable("pg_tablespace_location", {kOid}, kText, TablespaceLocation);
   b->Stable("obj_description", {kOid, kName}, kText, ObjectDescription).defaults = 1;
   b->Stable("col_description", {kOid, kInt4}, kText, ColumnDescription);

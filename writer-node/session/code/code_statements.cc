@@ -1,5 +1,6 @@
 // Runs DO and CALL for the client, and the statements and cursors of running code.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/sql/user_types.h"
@@ -281,13 +282,19 @@ SqlStatus CodeSession::RunUtility(Portal* portal) {
 SqlStatus CodeSession::CheckTablesInUse() {
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog, session_.ExactCatalog());
   const auto ids = [](const catalog::TableDescriptor& table) {
-    std::vector<uint64_t> all = {table.primary.id.value(), table.constraints.size()};
+    std::vector<uint64_t> all = {table.primary.id.value(), table.constraints.size(),
+                                 table.is_partitioned() ? table.children.size() : 0};
     for (const catalog::IndexDescriptor& index : table.secondary) all.push_back(index.id.value());
     for (const catalog::ColumnDescriptor& column : table.columns) all.push_back(column.id.value());
     return all;
   };
   for (const executor::BeforeImages* reader : readers) {
-    for (const catalog::TablePtr& used : reader->plan().accessed) {
+    // The tables below an accessed one are only among the dependencies.
+    const planner::Plan& plan = reader->plan();
+    std::vector<catalog::TablePtr> in_use = plan.accessed;
+    std::ranges::copy_if(plan.dependencies, std::back_inserter(in_use),
+                         [](const catalog::TablePtr& table) { return !table->parents.empty(); });
+    for (const catalog::TablePtr& used : in_use) {
       const catalog::TablePtr now = catalog->FindTable(used->id);
       if (now != nullptr && ids(*now) == ids(*used)) continue;
       return {"55006", "cannot " + std::string(now == nullptr ? "DROP" : "ALTER") + " TABLE \"" +

@@ -104,7 +104,12 @@ sql::SqlResult<sql::TableFunctionRowsPtr> HistorySession::Backtrack(
     const catalog::TablePtr today =
         catalog->FindTableByOid(static_cast<catalog::Oid>(oid.int_value()));
     if (today == nullptr) return sql::SqlStatus("42809", "only tables can be backtracked");
+
     SQL_ASSIGN_OR_RETURN(const PastTable then, FindPastTable(past, *today));
+    // Rows that come back would all go to the parent.
+    if (!today->is_partitioned() && (today->heads_family() || then.table->heads_family())) {
+      return sql::FeatureNotSupported("backtracking a table with inheritance children");
+    }
     TableDifference difference{QualifiedName(*today), std::to_string(rows.size()), {}, {}, {}};
     difference.ChooseColumns(*today, then.columns);
     if (difference.stored.empty()) {
