@@ -1,5 +1,9 @@
 #include "backup/jobs/replay.h"
 
+#include <memory>
+#include <optional>
+#include <utility>
+
 namespace borealis::backup {
 namespace {
 
@@ -41,11 +45,17 @@ Result<Bytes> CutBatch(ByteView payload, const apply::Decided& decided, Version 
   return wire::EncodeEntry(wire::EntryType::kCommit, body.body(), entry.time);
 }
 
+Result<std::unique_ptr<apply::StateMachine>> LoadMachine(const std::string& folder,
+                                                         bool recording) {
+  ASSIGN_OR_RETURN(const Bytes state, ReadState(folder));
+  return apply::StateMachine::Load(state, {}, recording);
+}
+
 // Runs the whole segment through a copy of the state machine, because the source's verdicts can
 // only be compared at its end, and the real one must stop before.
 Result<std::optional<Cut>> FindCut(const Segment& segment, const Target& target,
-                                   const apply::StateMachine& machine) {
-  ASSIGN_OR_RETURN(const auto probe, apply::StateMachine::Load(machine.Save(), {}));
+                                   const std::string& folder) {
+  ASSIGN_OR_RETURN(const auto probe, LoadMachine(folder, /*recording=*/false));
   const auto* time = std::get_if<wire::LogTime>(&target);
   const auto* version = std::get_if<Version>(&target);
   std::optional<Cut> cut;
@@ -64,12 +74,21 @@ Result<std::optional<Cut>> FindCut(const Segment& segment, const Target& target,
   return cut;
 }
 
-// Returns whether the target was reached.
+// Returns whether the target was reached. `seed` is empty while the folder's saved state is
+// current.
 Result<bool> ReplaySegment(const Segment& segment, const std::shared_ptr<const Bytes>& owner,
-                           const Target& target, replica::SeedBuilder* seed) {
+                           const Target& target, mvcc::Store* store, const std::string& folder,
+                           std::optional<replica::SeedBuilder>& seed) {
   std::optional<Cut> cut;
   if (MayContain(segment, target)) {
-    ASSIGN_OR_RETURN(cut, FindCut(segment, target, seed->machine()));
+    // A state machine takes most of a restore's memory, so the real one makes room for the copy.
+    if (seed) RETURN_IF_ERROR(seed->Finish(&env::PosixFileSystem(), folder));
+    seed.reset();
+    ASSIGN_OR_RETURN(cut, FindCut(segment, target, folder));
+  }
+  if (!seed) {
+    ASSIGN_OR_RETURN(auto machine, LoadMachine(folder, /*recording=*/true));
+    seed.emplace(store, std::move(machine));
   }
   while (seed->machine().index() < (cut ? cut->last_whole : segment.end.index)) {
     RETURN_IF_ERROR(seed->Add(owner, EntryAt(segment, seed->machine().index().Next())));
@@ -87,16 +106,23 @@ Result<bool> ReplaySegment(const Segment& segment, const std::shared_ptr<const B
 
 }  // namespace
 
-Status Replay(const Archive& archive, const RestorePlan& plan, const Target& target,
-              replica::SeedBuilder* seed) {
+Result<Bytes> ReadState(const std::string& folder) {
+  return env::PosixFileSystem().ReadFile(env::JoinPath(folder, "state"), UINT64_MAX);
+}
+
+Result<wire::LogMark> Replay(const Archive& archive, const RestorePlan& plan, const Target& target,
+                             mvcc::Store* store, const std::string& folder) {
+  std::optional<replica::SeedBuilder> seed;
   for (const SegmentName& name : plan.segments) {
     const auto bytes = std::make_shared<Bytes>();
     ASSIGN_OR_RETURN(const Segment segment, archive.ReadSegment(name, bytes.get()));
-    const Result<bool> reached = ReplaySegment(segment, bytes, target, seed);
+    const Result<bool> reached = ReplaySegment(segment, bytes, target, store, folder, seed);
     if (!reached.ok()) return reached.status().WithContext("object " + archive.PathOf(name));
     if (*reached) break;
   }
-  return Status::Ok();
+  if (!seed) return plan.base.mark;
+  RETURN_IF_ERROR(seed->Finish(&env::PosixFileSystem(), folder));
+  return seed->machine().mark();
 }
 
 }  // namespace borealis::backup

@@ -61,24 +61,11 @@ Status DownloadSnapshot(const wire::SnapshotManifest& manifest, const ReadSnapsh
   return files.SyncDir(env::JoinPath(folder, "store"));
 }
 
-Result<Bytes> ReadState(const std::string& folder) {
-  return env::PosixFileSystem().ReadFile(env::JoinPath(folder, "state"), UINT64_MAX);
-}
-
-Result<std::unique_ptr<apply::StateMachine>> LoadMachine(const std::string& folder) {
-  ASSIGN_OR_RETURN(const Bytes state, ReadState(folder));
-  return apply::StateMachine::Load(state, {}, /*recording=*/true);
-}
-
 Result<wire::LogMark> ReplayInto(const std::string& folder, const Archive& archive,
                                  const RestorePlan& plan, const Target& target) {
   if (plan.segments.empty()) return plan.base.mark;
   ASSIGN_OR_RETURN(const auto store, OpenRestoredStore(folder, archive.cluster()));
-  ASSIGN_OR_RETURN(auto machine, LoadMachine(folder));
-  replica::SeedBuilder seed(store.get(), std::move(machine));
-  RETURN_IF_ERROR(Replay(archive, plan, target, &seed));
-  RETURN_IF_ERROR(seed.Finish(&env::PosixFileSystem(), folder));
-  return seed.machine().mark();
+  return Replay(archive, plan, target, store.get(), folder);
 }
 
 }  // namespace
