@@ -194,8 +194,9 @@ export interface PodMetrics {
   cpuSeconds?: number;
   memoryBytes?: number;
   leader?: number;
-  /** Cumulative counts of statements, by the upper bound of their time in seconds. */
-  latency?: Record<string, number>;
+  /** Cumulative counts, by the upper bound of the time in seconds. */
+  statementTimes?: Record<string, number>;
+  commitTimes?: Record<string, number>;
   /** Log entries that a member lacks, by its id. Only the leader knows them. */
   lag?: Record<string, number>;
 }

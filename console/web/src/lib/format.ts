@@ -6,6 +6,7 @@ const digits = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
 
 function scaled(value: Maybe, units: [number, string][]): string {
   if (value == null) return NOTHING;
+  if (value === 0) return "0";
   const [size, unit] = units.find(([size]) => Math.abs(value) >= size) ?? units.at(-1) ?? [1, ""];
   return digits.format(value / size) + unit;
 }
@@ -34,6 +35,7 @@ export const duration = (seconds: Maybe) =>
     [120, " min"],
     [1, " s"],
     [1e-3, " ms"],
+    [1e-6, " µs"],
   ]);
 
 /** The currency is the user's text, and need not be an ISO code. */

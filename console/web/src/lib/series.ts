@@ -76,11 +76,11 @@ function quantile(share: number, cumulative: Map<number, number>): number | null
 /** A pod leaves out the buckets above its slowest statement, which all hold its total. */
 const upTo = (buckets: Record<string, number>, le: string) => buckets[le] ?? buckets["+Inf"] ?? 0;
 
-/** Returns a percentile of the statements' times between scrapes, in seconds. */
-export function latency(percent: number, scrapes: Scrape[]): Line {
+/** Returns a percentile of the times that were counted between scrapes, in seconds. */
+export function latency(of: "commit" | "statement", percent: number, scrapes: Scrape[]): Line {
   const values = withEarlier(scrapes).map((pairs) => {
-    const steps = pairs.flatMap(([{ latency: now }, before]) => {
-      const past = before?.latency;
+    const steps = pairs.flatMap(([pod, before]) => {
+      const [now, past] = [pod[`${of}Times`], before?.[`${of}Times`]];
       return now && past && upTo(now, "+Inf") >= upTo(past, "+Inf") ? [{ now, past }] : [];
     });
     const cumulative = new Map<number, number>();
@@ -90,7 +90,7 @@ export function latency(percent: number, scrapes: Scrape[]): Line {
     }
     return quantile(percent / 100, cumulative);
   });
-  return { label: `p${percent}`, values };
+  return { label: `${of} p${percent}`, values };
 }
 
 /** Returns the log entries that the member lacks, as its leader knows. */

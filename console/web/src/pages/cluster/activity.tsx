@@ -11,9 +11,24 @@ import { count, duration, NOTHING } from "../../lib/format";
 import { LoginForm, SessionBar } from "./login";
 
 const REFRESH_MS = 3000;
+const STATEMENT_CHARACTERS_SHOWN = 160;
 
 function text(title: string, key: string, kind: "code" | "short" = "short"): Column<TopRow> {
   return { title, kind, cell: (row) => row[key] || NOTHING };
+}
+
+function statement(title: string, key: string): Column<TopRow> {
+  const cell = (row: TopRow) => {
+    const sql = String(row[key] || NOTHING);
+    if (sql.length <= STATEMENT_CHARACTERS_SHOWN) return sql;
+    return (
+      <details>
+        <summary>{sql.replace(/\s+/g, " ").slice(0, STATEMENT_CHARACTERS_SHOWN / 2)}…</summary>
+        {sql}
+      </details>
+    );
+  };
+  return { title, kind: "code", cell };
 }
 
 function figure(title: string, key: string, format = count, scale = 1): Column<TopRow> {
@@ -70,7 +85,7 @@ function Statements({ rows }: { rows: TopRow[] }) {
         rows={rows}
         empty={<Empty icon={ListOrdered} title="No statements yet" />}
         columns={[
-          text("Statement", "query", "code"),
+          statement("Statement", "query"),
           { title: "Share", cell: share },
           figure("Total", "totalMs", duration, 1e-3),
           figure("Calls", "calls"),
@@ -95,11 +110,10 @@ function Waits({ rows }: { rows: TopRow[] }) {
         columns={[
           figure("For", "seconds", duration),
           text("Process", "pid"),
-          text("Statement", "query", "code"),
-          text("Lock", "lock"),
+          statement("Statement", "query"),
           text("Blocked by", "blockedBy"),
           text("Its state", "blockerState"),
-          text("Its statement", "blockerQuery", "code"),
+          statement("Its statement", "blockerQuery"),
         ]}
       />
     </Panel>
@@ -121,7 +135,7 @@ function HotRows({ rows }: { rows: TopRow[] }) {
           figure("Times", "count"),
           figure("Waited", "waitedMs", duration, 1e-3),
           figure("Last seen", "secondsAgo", (seconds) => `${count(seconds)} s ago`),
-          text("Statement", "query", "code"),
+          statement("Statement", "query"),
         ]}
       />
     </Panel>

@@ -37,8 +37,12 @@ const METRICS = {
     lines: (scrapes) => [total("all writers", scrapes, rate("commits"))],
   },
   Latency: {
-    hint: "Of statements, on the server",
-    lines: (scrapes) => [latency(50, scrapes), latency(99, scrapes)],
+    hint: "As the writers measure it",
+    lines: (scrapes) => [
+      latency("commit", 50, scrapes),
+      latency("commit", 99, scrapes),
+      latency("statement", 99, scrapes),
+    ],
     format: duration,
   },
   Conflicts: {
@@ -97,6 +101,10 @@ export function MetricChart({ name, cluster, scrapes }: Props & { name: Name }) 
       );
     }
     if (all.length < 2) return <Loading />;
+    const drawn = lines(all, cluster);
+    if (drawn.every(({ values }) => values.every((value) => value === null))) {
+      return <Empty icon={ChartLine} title="Nothing measured so far" />;
+    }
     const prefix = `${cluster.metadata.name}-`;
     const short = (label: string) =>
       label.startsWith(prefix) ? label.slice(prefix.length) : label;
@@ -104,7 +112,7 @@ export function MetricChart({ name, cluster, scrapes }: Props & { name: Name }) 
       <Chart
         label={name}
         xs={all.map((scrape) => scrape.timeMs / 1000)}
-        lines={lines(all, cluster).map((line) => ({ ...line, label: short(line.label) }))}
+        lines={drawn.map((line) => ({ ...line, label: short(line.label) }))}
         format={format}
         steps={steps}
       />

@@ -1,20 +1,15 @@
 import { Button, Stack } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
-import { Download, Play, Square, Table2 } from "lucide-react";
-import { memo, useRef } from "react";
+import { Play, Square, Table2 } from "lucide-react";
+import { useRef } from "react";
 import { call, hasStatus } from "../../api/client";
 import { useSqlConnection } from "../../api/sql";
-import type { Cluster, ScriptResult, ServerMessage, StatementResult } from "../../api/types";
-import { type Column, Grid } from "../../components/grid";
-import { Panel } from "../../components/layout";
+import type { Cluster, ScriptResult } from "../../api/types";
 import { Pill } from "../../components/pill";
 import { type Draft, SqlEditor } from "../../components/sql-editor";
-import { Empty, ErrorNotice, Loading, Notice } from "../../components/states";
-import { isNumberType, toCsv } from "../../lib/csv";
-import { count, duration } from "../../lib/format";
+import { Empty, ErrorNotice, Loading } from "../../components/states";
 import { LoginForm, SessionBar } from "./login";
-
-const CELL_CHARACTERS_MAX = 2000;
+import { Results } from "./sql-results";
 
 /** The editor's session, text and latest result. */
 export function useWorksheet(cluster: Cluster) {
@@ -89,84 +84,3 @@ export function SqlTab(props: { cluster: Cluster; worksheet: ReturnType<typeof u
 }
 
 const NOT_RUN = { data: undefined, error: null, isPending: false, variables: undefined };
-
-function Message({ message, sql }: { message: ServerMessage; sql: string }) {
-  const { severity, sqlstate, position, detail, hint } = message;
-  const failed = severity === "ERROR" || severity === "FATAL";
-  const line = [...sql].slice(0, position - 1).filter((character) => character === "\n").length + 1;
-  const title = `${severity}${failed ? ` ${sqlstate}` : ""}: ${message.message}`;
-  return (
-    <Notice tone={failed ? "bad" : "info"} title={title}>
-      {[position > 0 && `In line ${line}.`, detail, hint].filter(Boolean).join("\n")}
-    </Notice>
-  );
-}
-
-// The cluster's page renders at every poll, which a thousand rows must not follow.
-const Results = memo(function Results({ result, sql }: { result: ScriptResult; sql: string }) {
-  const { statements, notices, error, seconds } = result;
-  const tags = statements.slice(-20).map((statement) => statement.tag);
-  const cut = statements.length > tags.length ? ["…"] : [];
-  return (
-    <>
-      {[...notices, ...(error ? [error] : [])].map((message, i) => (
-        <Message key={i} message={message} sql={sql} />
-      ))}
-      {!error && (
-        <Notice tone="good">{[...cut, ...tags, `done in ${duration(seconds)}`].join(" · ")}</Notice>
-      )}
-      {statements
-        .filter((statement) => statement.columns.length > 0)
-        .map((statement, i) => (
-          <Rows key={i} title={`Result ${i + 1}`} statement={statement} />
-        ))}
-    </>
-  );
-});
-
-function download(statement: StatementResult) {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([toCsv(statement)], { type: "text/csv" }));
-  link.download = "result.csv";
-  link.click();
-  URL.revokeObjectURL(link.href);
-}
-
-function Cell({ value }: { value: string | null | undefined }) {
-  if (value == null) return <i className="muted">NULL</i>;
-  return value.length > CELL_CHARACTERS_MAX ? `${value.slice(0, CELL_CHARACTERS_MAX)}…` : value;
-}
-
-function Rows({ title, statement }: { title: string; statement: StatementResult }) {
-  const { rows, rowCount } = statement;
-  const columns = statement.columns.map(
-    ({ name, type }, i): Column<(string | null)[]> => ({
-      title: name,
-      kind: isNumberType(type) ? "number" : "code",
-      cell: (row) => <Cell value={row[i]} />,
-    }),
-  );
-  const all = `${count(rowCount)} ${rowCount === 1 ? "row" : "rows"}`;
-  return (
-    <Panel
-      title={title}
-      hint={
-        rows.length < rowCount
-          ? `Only the first ${count(rows.length)} of ${all} are shown and exported`
-          : all
-      }
-      actions={
-        <Button
-          variant="default"
-          size="xs"
-          leftSection={<Download size={14} />}
-          onClick={() => download(statement)}
-        >
-          Export CSV
-        </Button>
-      }
-    >
-      <Grid label={title} columns={columns} rows={rows} />
-    </Panel>
-  );
-}
