@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import hashlib
+import json
 import os
 import pathlib
 import re
@@ -41,6 +42,20 @@ def package_component(name: str) -> dict[str, str]:
     return {"type": "library", "bom-ref": name, "name": name, "version": version, "purl": purl}
 
 
+def npm_components() -> list[dict[str, str]]:
+    """Returns the packages that the web console is bundled from."""
+    lock = pathlib.Path(__file__).resolve().parents[2] / "console/web/package-lock.json"
+    components = []
+    for path, package in json.loads(lock.read_text())["packages"].items():
+        name, version = path.rpartition("node_modules/")[2], package.get("version")
+        if path and not package.get("dev") and "esbuild" not in name:
+            purl = f"pkg:npm/{urllib.parse.quote(name)}@{version}"
+            components.append(
+                {"type": "library", "bom-ref": purl, "name": name, "version": version, "purl": purl}
+            )
+    return components
+
+
 def describe(programs: Sequence[pathlib.Path], version: str) -> dict[str, Any]:
     def application(name: str) -> dict[str, Any]:
         licenses = [{"license": {"id": "Apache-2.0"}}]
@@ -54,7 +69,9 @@ def describe(programs: Sequence[pathlib.Path], version: str) -> dict[str, Any]:
         digest = {"alg": "SHA-256", "content": hashlib.sha256(program.read_bytes()).hexdigest()}
         components.append(application(program.name) | {"hashes": [digest]})
     components += map(package_component, sorted(set(BUILT_IN).union(*needs.values())))
-    needs["borealis"] = [*needs, *BUILT_IN]
+    bundled = npm_components()
+    components += bundled
+    needs["borealis"] = [*needs, *BUILT_IN, *(component["bom-ref"] for component in bundled)]
     return {
         "bomFormat": "CycloneDX",
         "specVersion": "1.5",
