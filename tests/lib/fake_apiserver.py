@@ -14,6 +14,7 @@ import ssl
 import struct
 import subprocess
 import threading
+import time
 import urllib.parse
 from collections.abc import Callable
 from typing import Any
@@ -86,6 +87,7 @@ class FakeApiServer:
         with self.changed:
             version = len(self.history) + 1
             metadata = {"name": name, "namespace": namespace, "uid": f"u{version}", "generation": 1}
+            metadata["creationTimestamp"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
             old = self.objects.get((plural, namespace, name))
             new = merged(old or {"metadata": metadata}, patch)
             changed = bool(old) and old.get("spec") != new.get("spec")
@@ -123,11 +125,17 @@ class FakeApiServer:
             self.changed.notify_all()
 
 
+def field_of(thing: Any, path: str) -> Any:
+    for key in path.split("."):
+        thing = thing.get(key, {})
+    return thing
+
+
 def matches(thing: Json, namespace: str, query: dict[str, str]) -> bool:
-    name = query.get("fieldSelector", "").removeprefix("metadata.name=")
+    fields = [term.split("=") for term in query.get("fieldSelector", "").split(",") if term]
     return (
         namespace in ("", thing["metadata"]["namespace"])
-        and name in ("", thing["metadata"]["name"])
+        and all(field_of(thing, path) == value for path, value in fields)
         and selected(thing, query.get("labelSelector", ""))
     )
 
@@ -186,6 +194,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.api.requests.append(request)
         if not request.user:
             return self.fail(401, "Unauthorized")
+        if plural == "selfsubjectreviews":
+            return self.reply(201, {"status": {"userInfo": {"username": request.user}}})
         if code := self.api.refuse(request):
             return self.fail(code, f'{plural} is forbidden for the user "{request.user}"')
         if url.path == "/version":
@@ -200,12 +210,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return {"log": self.stream_log, "portforward": self.forward}[subresource](name, query)
         if self.command == "PATCH" and "dryRun" not in query:
             return self.reply(200, self.api.patch(plural, name, body, namespace))
+        if self.command == "DELETE":
+            self.api.delete(plural, name, namespace)
         self.reply(200, merged(found, body))
 
-    do_GET = do_POST = do_PATCH = serve
+    do_GET = do_POST = do_PATCH = do_DELETE = serve
 
     def create(self, request: Request, namespace: str, body: Json) -> None:
-        name = body["metadata"]["name"]
+        metadata = body["metadata"]
+        name = metadata.get("name") or f"{metadata['generateName']}{len(self.api.history)}"
         if (request.plural, namespace, name) in self.api.objects:
             return self.fail(409, f'{request.plural} "{name}" already exists', "AlreadyExists")
         dry_run = "dryRun" in request.query
