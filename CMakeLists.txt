@@ -11,7 +11,7 @@ include(BorealisModule)
 
 enable_testing()
 
-foreach(area proto common storage-node writer-node proxy backup operator plugin console chaos bench tests/sim tests/lock_sim)
+foreach(area proto common storage-node writer-node proxy backup replicator operator plugin console chaos bench tests/sim tests/lock_sim)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${area}/CMakeLists.txt)
     add_subdirectory(${area})
   endif()

@@ -26,6 +26,7 @@ std::vector<Controller> Controllers(const Context& context) {
       DatabaseRoleController(context), ChaosTestController(context),
       BackupController(context),       ScheduledBackupController(context),
       FinalBackupController(context),  ParameterTestController(context),
+      ReplicationController(context),
   };
 }
 

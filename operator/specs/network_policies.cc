@@ -50,7 +50,7 @@ std::map<std::string, Json> NetworkPolicies(const api::Cluster& cluster,
   Json clients = cluster.At("/networkPolicy/clients");
   if (!clients.is_null()) {
     clients.push_back(the_operator);
-    clients.push_back(RolesPeer(cluster, {"chaos", "backup"}));
+    clients.push_back(RolesPeer(cluster, {"chaos", "backup", "replicator"}));
   }
   const Json log_users = RolesPeer(cluster, {"storage", "writer", "reader", "backup"});
   const Json to_members = Json::array(

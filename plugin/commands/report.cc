@@ -105,6 +105,7 @@ class Bundle {
          {kube::ClusterOperations(), kube::ChaosTests(), Backups(),
           BorealisKind("scheduledbackups", "ScheduledBackup"),
           BorealisKind("databases", "Database"), BorealisKind("databaseroles", "DatabaseRole"),
+          BorealisKind("replications", "Replication"),
           BorealisKind("parametertests", "ParameterTest")}) {
       std::vector<Json> objects = Listed(kind, ns_);
       std::erase_if(objects, [this](const Json& object) {

@@ -32,6 +32,7 @@ TARGETS = {
     "view_definition_fuzz": ["writer-node/catalog/view_definition.cc"],
     "pgwire_messages_fuzz": ["writer-node/pgwire/messages.cc", "writer-node/pgwire/scram.cc"],
     "pooling_link_fuzz": ["common/pooling"],
+    "replication_fuzz": ["writer-node/replication", "writer-node/catalog/feed_records.cc"],
     "archive_format_fuzz": ["backup/archive/formats.cc"],
     "copy_fuzz": ["writer-node/executor/copy_parse.cc", "writer-node/executor/copy_parse_binary.cc"],
 }

@@ -78,7 +78,7 @@ void AddAttribute(RowMaker& rows, Oid relation, const ColumnDescriptor& column, 
   rows.Int("attndims", type.element != 0 ? 1 : 0).Bool("attnotnull", column.not_null);
   rows.Bool("atthasdef", !DefaultTree(column).empty()).Char("attidentity", column.identity);
   rows.Char("attgenerated", column.generated_sql.empty() ? '\0' : 's');
-  rows.Privileges("attacl", column.acl);
+  rows.Bool("atthasmissing", !column.missing.empty()).Privileges("attacl", column.acl);
 }
 
 void AddTableAttributes(RowMaker& rows, const TableDescriptor& table) {

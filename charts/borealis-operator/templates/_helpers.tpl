@@ -70,12 +70,12 @@ subjects:
 {{- if not .Values.secretNamespaces }}
 {{ include "borealis.secretRules" . }}
 {{- end }}
-{{- /* The autoscaler sets replicas; Database and DatabaseRole get a finalizer. */}}
+{{- /* The autoscaler sets replicas; Database, DatabaseRole and Replication get a finalizer. */}}
 - apiGroups: [borealisdb.io]
-  resources: [multimasterclusters, databases/status, databaseroles/status]
+  resources: [multimasterclusters, databases/status, databaseroles/status, replications/status]
   verbs: [patch]
 - apiGroups: [borealisdb.io]
-  resources: [databases, databaseroles]
+  resources: [databases, databaseroles, replications]
   verbs: [get, list, watch, patch]
 - apiGroups: [borealisdb.io]
   resources: [parametergroups]

@@ -10,6 +10,8 @@ const kube::Resource& DatabaseRoles();
 
 Controller DatabaseController(const Context& context);
 Controller DatabaseRoleController(const Context& context);
+// See docs/operations/replication.md.
+Controller ReplicationController(const Context& context);
 // Follows the password in <cluster>-app, and runs bootstrap.initdb.postInitSQL.
 Controller InitdbController(const Context& context);
 

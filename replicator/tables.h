@@ -1,0 +1,58 @@
+// The replicated tables, as the source publishes them or as the target has them.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/sql_client/stream.h"
+
+namespace borealis::replicator {
+
+using Lsn = uint64_t;
+
+struct Column {
+  int64_t number = 0;  // attnum in the source
+  std::string name;
+  int64_t type_oid = 0;
+  int64_t typmod = 0;
+  std::string type;  // in the target
+  bool is_key = false;
+
+  bool operator==(const Column&) const = default;
+};
+
+struct Table {
+  std::string schema;
+  std::string relation;
+  std::string name;  // quoted and qualified
+  int64_t oid = 0;   // in the source; 0 if the target's rows are out of date
+  std::vector<Column> columns = {};
+
+  // In the target: the rows include every transaction that committed below this.
+  Lsn copied_at = 0;
+  // In the source: the row filter, and the number of the last column that rows may have got a
+  // value for when it was added.
+  std::string filter = {};
+  int64_t last_filled = 0;
+
+  const Column* Find(std::string_view column) const;
+};
+
+using Tables = std::map<std::string, Table>;  // by name
+
+// Returns the tables of a publication.
+Result<Tables> ListPublished(sql_client::Stream& source, const std::string& publication);
+// Reads rows of: schema, name, oid, copied_at, filter, filled, and the fields of a Column.
+Tables TablesOfRows(const sql_client::Stream::Rows& rows);
+// Returns whether `published` is `copy` with at most new columns, which are NULL in old rows.
+bool CanFollow(const Table& copy, const Table& published);
+
+std::string QuoteName(std::string_view name);
+std::string QuoteText(std::string_view text);
+std::string FormatLsn(Lsn lsn);
+Lsn ParseLsn(const std::string& text);
+
+}  // namespace borealis::replicator
