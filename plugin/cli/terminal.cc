@@ -129,10 +129,14 @@ void ProgressLog::Step(const std::string& text) {
 }
 
 void LiveView::Show(const std::string& text) {
-  if (text == last_) return;
+  if (std::exchange(interruption_, "").empty() && text == last_) return;
   const char* clear_screen = "\x1b[H\x1b[2J";
   Print((in_place_ ? clear_screen : last_.empty() ? "" : separator_) + text);
   last_ = text;
+}
+
+void LiveView::Interrupt(const std::string& why) {
+  if (std::exchange(interruption_, why) != why) Note(why);
 }
 
 }  // namespace borealis::plugin

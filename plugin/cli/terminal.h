@@ -51,10 +51,13 @@ class LiveView {
   LiveView(std::string separator, bool in_place)
       : separator_(std::move(separator)), in_place_(in_place) {}
   void Show(const std::string& text);
+  // Reports why the view is out of date. The next Show() prints it even if it has not changed.
+  void Interrupt(const std::string& why);
 
  private:
   const std::string separator_;
   const bool in_place_;
+  std::string interruption_;
   std::string last_;
 };
 

@@ -74,7 +74,8 @@ Result<kube::Json> RunTopView(sql_client::Connection& connection, const TopView&
   const sql_client::Answer answer =
       connection.Execute(view.sql, {std::to_string(limit)}, std::chrono::seconds(15));
   if (!answer.ok) {
-    return Status(answer.lost ? Code::kUnavailable : Code::kInvalidArgument,
+    const bool lasting = answer.sqlstate.starts_with("42") || answer.sqlstate.starts_with("0A");
+    return Status(lasting ? Code::kInvalidArgument : Code::kUnavailable,
                   "cannot read the " + view.name + ": " + answer.message);
   }
   kube::Json rows = kube::Json::array();

@@ -141,7 +141,6 @@ Status ShowOrWatch(const Invocation& invocation,
                 : format == "yaml" ? "---\n"
                                    : "",
                 watch && format.empty() && TerminalWidth() > 0);
-  ProgressLog log;
   kube::Stopper never;
   for (bool first = true;; first = false) {
     const Result<std::string> text = render();
@@ -151,7 +150,7 @@ Status ShowOrWatch(const Invocation& invocation,
                (text.code() != Code::kUnavailable && text.code() != Code::kDeadlineExceeded)) {
       return text.status();
     } else {
-      log.Step("trying again: " + text.status().message());
+      view.Interrupt("trying again: " + text.status().message());
     }
     if (!watch) return Status::Ok();
     never.WaitFor(std::chrono::ceil<std::chrono::milliseconds>(interval));

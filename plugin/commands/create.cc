@@ -58,7 +58,7 @@ Result<Json> ArchiveFromFlags(const Invocation& invocation) {
 }
 
 Result<std::string> TargetNamespace(Invocation& invocation) {
-  const Status loaded = invocation.Client().status();
+  Status loaded = invocation.Client().status();
   if (loaded.ok()) return invocation.ns();
   // Printing a manifest needs no cluster.
   if (loaded.code() != Code::kNotFound || invocation.Text("dry-run") != "client") return loaded;

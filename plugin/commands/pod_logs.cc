@@ -32,25 +32,50 @@ std::string LogQuery(const LogOptions& options) {
          (options.previous ? "&previous=true" : "");
 }
 
-Status StreamLog(KubeClient& client, const Json& pod, const std::string& query,
-                 const OnLogLine& on_line, kube::Stopper& stopper) {
-  const std::string name = kube::Name(pod);
-  const auto deliver = [&](std::string_view line) {
+std::string LogPath(const Json& pod, const std::string& query) {
+  return PathOf(kube::Pods(), kube::Namespace(pod), kube::Name(pod)) +
+         "/log?timestamps=true&container=" + UrlEscape(ProgramContainerName(pod)) + query;
+}
+
+// Turns the body of a log into lines.
+class LogParser {
+ public:
+  LogParser(const Json& pod, OnLogLine on_line)
+      : pod_(kube::Name(pod)), on_line_(std::move(on_line)) {}
+
+  bool Feed(std::string_view data) {
+    return lines_.Feed(data, [this](std::string_view line) {
+      Deliver(line);
+      return true;
+    });
+  }
+  void Finish() const {
+    if (!lines_.rest().empty()) Deliver(lines_.rest());
+  }
+
+ private:
+  void Deliver(std::string_view line) const {
     const size_t space = line.find(' ');
     std::string time(line.substr(0, space));
     if (space == std::string_view::npos || UnixNanoseconds(time) == 0) {
-      on_line({name, "", std::string(line)});  // kubelet's own messages have no time
+      on_line_({pod_, "", std::string(line)});  // kubelet's own messages have no time
     } else {
-      on_line({name, std::move(time), std::string(line.substr(space + 1))});
+      on_line_({pod_, std::move(time), std::string(line.substr(space + 1))});
     }
-    return true;
-  };
-  LineSplitter lines;
+  }
+
+  const std::string pod_;
+  const OnLogLine on_line_;
+  LineSplitter lines_;
+};
+
+Status StreamLog(KubeClient& client, const Json& pod, const std::string& query,
+                 const OnLogLine& on_line, kube::Stopper& stopper) {
+  LogParser parser(pod, on_line);
   RETURN_IF_ERROR(client.Stream(
-      PathOf(kube::Pods(), kube::Namespace(pod), name) +
-          "/log?timestamps=true&container=" + UrlEscape(ProgramContainerName(pod)) + query,
-      [&](std::string_view data) { return lines.Feed(data, deliver); }, stopper));
-  if (!lines.rest().empty()) deliver(lines.rest());
+      LogPath(pod, query), [&parser](std::string_view data) { return parser.Feed(data); },
+      stopper));
+  parser.Finish();
   return Status::Ok();
 }
 
@@ -147,8 +172,14 @@ bool RunsBorealis(const Json& container) {
 
 Status ReadPodLog(KubeClient& client, const Json& pod, const LogOptions& options,
                   const OnLogLine& on_line) {
-  kube::Stopper never;
-  return StreamLog(client, pod, LogQuery(options), on_line, never);
+  // Not as a stream, which has no timeout: a node that hangs must not hold up the other pods' logs.
+  ASSIGN_OR_RETURN(const ApiResponse response,
+                   client.Send({.path = LogPath(pod, LogQuery(options))}));
+  if (response.code >= 300) return ErrorOf(response);
+  LogParser parser(pod, on_line);
+  parser.Feed(response.body);
+  parser.Finish();
+  return Status::Ok();
 }
 
 Status FollowPodLogs(KubeClient& client, const std::string& ns, const std::string& labels,

@@ -58,9 +58,11 @@ void AppendRedactedLine(std::string_view line, std::string* out) {
   if (value != std::string_view::npos) out->append(kRedacted);
 }
 
-// Keys such as keySecret and passwordSecretRef name a Secret, and hold none.
+// Keys such as keySecret and secretName name a Secret, and hold none.
 bool HoldsSecret(const std::string& key) {
-  if (key.ends_with("Secret") || key.ends_with("Name") || key.ends_with("Ref")) return false;
+  constexpr std::string_view kReferences[] = {"appSecret", "caSecret", "credentialsSecret",
+                                              "keySecret"};
+  if (std::ranges::count(kReferences, key) > 0 || key.ends_with("Name")) return false;
   const std::string lower = Lowered(key);
   return std::ranges::any_of(kSecretWords, [&lower](std::string_view word) {
     return lower.find(word) != std::string::npos;
@@ -96,8 +98,8 @@ void RedactInPlace(Json& value, int depth) {
 
 std::string RedactText(std::string_view text) {
   std::string out;
-  for (size_t end = 0; end != std::string_view::npos;) {
-    end = text.find('\n');
+  for (;;) {
+    const size_t end = text.find('\n');
     AppendRedactedLine(text.substr(0, end), &out);
     if (end == std::string_view::npos) break;
     out += '\n';

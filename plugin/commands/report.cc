@@ -106,7 +106,8 @@ class Bundle {
           BorealisKind("scheduledbackups", "ScheduledBackup"),
           BorealisKind("databases", "Database"), BorealisKind("databaseroles", "DatabaseRole"),
           BorealisKind("replications", "Replication"),
-          BorealisKind("parametertests", "ParameterTest")}) {
+          BorealisKind("parametertests", "ParameterTest"),
+          BorealisKind("replications", "Replication")}) {
       std::vector<Json> objects = Listed(kind, ns_);
       std::erase_if(objects, [this](const Json& object) {
         return TextAt(object, {"spec", "clusterRef", "name"}) != name_;

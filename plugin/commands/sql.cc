@@ -180,6 +180,13 @@ Status RunTop(Invocation& invocation) {
   return ShowOrWatch(invocation, [&]() -> Result<std::string> {
     if (session.connection == nullptr || !session.connection->usable()) {
       ASSIGN_OR_RETURN(session, OpenSqlSession(*cluster.client, route, login));
+      // The superuser must not run a function or operator that another role has put into public.
+      const sql_client::Answer set =
+          session.connection->Execute("SET search_path = pg_catalog", {}, std::chrono::seconds(15));
+      if (!set.ok) {
+        session.connection.reset();
+        return Unavailable(set.message);
+      }
     }
     return RenderTop(invocation, *session.connection, static_cast<int>(limit));
   });
