@@ -66,12 +66,6 @@ TEST_F(PollerTest, ReceivesMoreThanOneWindow) {
   for (int i = 0; i < 20; ++i) ASSERT_EQ(Poll("/t/Long"), long_) << i;
 }
 
-// A call that failed would show a server that has closed the connection for an exceeded window.
-TEST_F(PollerTest, DISABLED_SendsMoreThanOneWindow) {
-  Serve();
-  for (int i = 0; i < 14'000; ++i) ASSERT_EQ(Poll("/t/Short"), "short") << i;
-}
-
 TEST_F(PollerTest, ALateAnswerIsNotTakenForTheNextOne) {
   Serve();
   ASSERT_EQ(Poll("/t/Short"), "short");
