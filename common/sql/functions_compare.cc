@@ -4,6 +4,7 @@
 
 #include "common/sql/collation.h"
 #include "common/sql/functions_internal.h"
+#include "common/sql/ranges/range.h"
 #include "common/sql/row.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
@@ -63,6 +64,8 @@ SqlResult<int> OrderOfArguments(const CallInfo& call, const Datum* a) {
     return CompareText(call.collation, SignificantText(declared, a[0]),
                        SignificantText(declared, a[1]));
   }
+  if (declared.oid == kAnyRange || declared.oid == kAnyMultirange)
+    return FindType(declared)->compare(declared, a[0], a[1]);
   if (a[0].kind() < DatumKind::kArray) return CompareTyped(declared, a[0], a[1]);
   Type type = call.args.empty() ? declared : call.args[0]->type;
   if (a[0].kind() == DatumKind::kRecord) return RecordOrder(call, type, a);
@@ -123,6 +126,8 @@ void RegisterCoreComparisons(RegistryBuilder* b) {
   }
   AddComparisonOperators(b, kAnyArray, kAnyArray, "array_", true);
   AddComparisonOperators(b, kAnyEnum, kAnyEnum, "enum_", true);
+  AddComparisonOperators(b, kAnyRange, kAnyRange, "range_", true);
+  AddComparisonOperators(b, kAnyMultirange, kAnyMultirange, "multirange_", true);
   AddComparisonOperators(b, kRecord, kRecord, "record_", true);
   struct Mixed {
     TypeOid left, right;

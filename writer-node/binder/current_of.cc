@@ -19,13 +19,18 @@ std::vector<ExprPtr> PrimaryKeyColumns(const catalog::TableDescriptor& table,
   return key;
 }
 
+// Inheritance children may repeat a key, and partitions do not show their row ids.
+bool HasUniqueKey(const From& from) {
+  return from.family == nullptr || (from.table->is_partitioned() && from.table->has_primary_key());
+}
+
 // The planner keeps only visible outputs, so the keys count as visible until it has finished.
 void AddKeysOf(const From& from, Statement* statement) {
   if (from.kind == FromKind::kJoin) {
     AddKeysOf(*from.left, statement);
     AddKeysOf(*from.right, statement);
   }
-  if (from.kind != FromKind::kTable || from.table->is_virtual) return;
+  if (from.kind != FromKind::kTable || from.table->is_virtual || !HasUniqueKey(from)) return;
   Query& query = *statement->select;
   statement->cursor_keys.push_back(
       {from.table->oid, static_cast<uint32_t>(from.table->primary.id.value()), query.visible});
@@ -83,6 +88,8 @@ void AddCursorKeys(Statement* statement) {
 ExprPtr BindCurrentOf(Binder& binder, const std::string& cursor, const BoundModify& modify) {
   const catalog::TableDescriptor& table = *modify.table;
   if (modify.view != nullptr || table.is_view()) Unsupported("WHERE CURRENT OF on a view");
+  if (!HasUniqueKey(*modify.from[0]))
+    Unsupported("WHERE CURRENT OF on an inheritance parent or a partitioned table without a key");
   std::vector<ExprPtr> conditions;
   for (ExprPtr& column : PrimaryKeyColumns(table, modify.old_columns)) {
     std::vector<ExprPtr> args;

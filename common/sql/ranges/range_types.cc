@@ -222,6 +222,17 @@ void AppendRangeKey(const Type& type, const Datum& value, std::string* out) {
   }
 }
 
+// Gives the order of AppendRangeKey() without the type, for the operators of user-defined ranges.
+int CompareAnyRanges(const Type&, const Datum& a, const Datum& b) {
+  const RangeSet left = RangesOf(a), right = RangesOf(b);
+  for (size_t i = 0; i < left.size() && i < right.size(); ++i) {
+    std::weak_ordering order = left[i].lower <=> right[i].lower;
+    if (std::is_eq(order)) order = left[i].upper <=> right[i].upper;
+    if (std::is_neq(order)) return std::is_lt(order) ? -1 : 1;
+  }
+  return left.size() < right.size() ? -1 : left.size() > right.size() ? 1 : 0;
+}
+
 }  // namespace
 
 void DefineAsRange(TypeInfo* info, char type_type, char subtype_align) {
@@ -258,6 +269,7 @@ void RegisterRangeTypes(TypeBuilder* b) {
     info.category = TypeCategory::kPseudo;
     info.kind = DatumKind::kNull;
     info.type_type = 'p';
+    info.compare = CompareAnyRanges;
     info.align = 'd';
   }
 }
