@@ -57,6 +57,9 @@ function Shell() {
     getInitialValueInEffect: false,
   });
   const ofCluster = path.match(/^\/clusters\/([^/]+)\//)?.[1];
+  useEffect(() => {
+    if (path) scrollTo(0, 0);
+  }, [path]);
   const changeNamespace = (namespace: string) => {
     choose(namespace);
     if (ofCluster) navigate("/");

@@ -145,10 +145,10 @@ function Compute({ form }: Section) {
         </SimpleGrid>
         <Radio.Group
           label="Instance class"
-          description="CPU and memory of each pod"
+          description="The CPU cores and the memory of each pod"
           {...form.value("instanceClass")}
         >
-          <SimpleGrid cols={{ base: 2, sm: 3, xl: 5 }} spacing="xs" mt="xs">
+          <SimpleGrid cols={{ base: 2, sm: 3, lg: 5 }} spacing="xs" mt="xs">
             {useSession().instanceClasses.map((size) => (
               <Radio.Card key={size.name} value={size.name} className="choice">
                 <Group gap="xs" mb={6}>

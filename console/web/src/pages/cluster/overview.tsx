@@ -70,7 +70,7 @@ function figuresOf({ status }: Cluster, scrapes: Scrape[]): Figure[] {
     },
     {
       label: "Quorum margin",
-      value: margin < 0 ? "No quorum" : String(margin),
+      value: margin >= 0 ? String(margin) : storage ? "No quorum" : NOTHING,
       note: margin < 0 ? "writes wait" : `more ${margin === 1 ? "member" : "members"} may fail`,
     },
     {
