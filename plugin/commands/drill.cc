@@ -21,6 +21,8 @@ using kube::TextAt;
 // test's status and the throughput from the workload's log, on different threads.
 class TimeLine {
  public:
+  // The operator records a fault with an error before it injects it, and clears that afterwards. So
+  // an error counts only once another fault follows, or the test has ended.
   void ShowFaults(const Json& test) {
     const std::lock_guard lock(mu_);
     const int64_t started = kube::ParseTime(TextAt(test, {"status", "startedAt"}));
@@ -28,6 +30,8 @@ class TimeLine {
     for (; faults_shown_ < faults.size(); ++faults_shown_) {
       const Json& fault = faults[faults_shown_];
       const std::string error = TextAt(fault, {"error"});
+      const bool running = TextAt(test, {"status", "phase"}) == "Running";
+      if (!error.empty() && running && faults_shown_ + 1 == faults.size()) break;
       Show(kube::ParseTime(TextAt(fault, {"injectedAt"})) - started,
            "fault " + TextAt(fault, {"name"}) + ": " +
                (error.empty() ? TextAt(fault, {"target"}) : "not injected: " + error));
