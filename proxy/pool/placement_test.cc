@@ -46,7 +46,8 @@ TEST(PlacementTest, SpreadsOverAddedWritersAndComesToRest) {
     Place(&writers, shedding->sessions);
     ASSERT_LT(++rounds, 60);
   }
-  for (const Candidate& writer : writers) EXPECT_NEAR(static_cast<double>(writer.sessions), 300, 30);
+  for (const Candidate& writer : writers)
+    EXPECT_NEAR(static_cast<double>(writer.sessions), 300, 30);
 }
 
 }  // namespace
