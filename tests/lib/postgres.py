@@ -78,7 +78,7 @@ def wait_until_ready(found, process, log):
 
 
 @contextlib.contextmanager
-def server():
+def server(*settings):
     """Yields a new server. With BOREALIS_POSTGRES=1, yields the one that PGHOST etc. name."""
     if os.environ.get("BOREALIS_POSTGRES") == "1":
         yield Server(int(os.environ["PGPORT"]), os.environ["PGPASSWORD"], os.environ["PGHOST"])
@@ -94,7 +94,7 @@ def server():
         initdb = [BIN / "initdb", "-Ddata", "--locale=C.UTF-8", "--username=postgres", "--no-sync"]
         initdb += ["--auth=scram-sha-256", "--pwfile=password"]
         subprocess.run(initdb, check=True, stdout=subprocess.DEVNULL, **options)
-        command = [BIN / "postgres", "-Ddata", f"-p{found.port}", *(f"-c{s}" for s in SETTINGS)]
+        command = [BIN / "postgres", "-Ddata", f"-p{found.port}", *(f"-c{s}" for s in SETTINGS + settings)]
         with open(directory / "log", "w") as log:
             # With this environment, a connection that the server opens itself leads back to it.
             environment = found.environment()
