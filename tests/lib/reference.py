@@ -90,7 +90,7 @@ def errors(_db):
 
 def flags(_db):
     text = "Each flag can also be a key in the YAML file that `--config` names.\n"
-    for program in (*interface.PROGRAMS, "borealis-proxy", "borealis-backup", "borealis-console"):
+    for program in (*interface.PROGRAMS, "borealis-proxy", "borealis-backup", "borealis-replicator", "borealis-console"):
         rows = [
             (code("--" + f["name"]), f["type"], "required" if f["required"] else code(f.get("default")), f["description"])
             for f in interface.parameters(program)
