@@ -76,7 +76,8 @@ SecretData ConnectionData(const api::Cluster& cluster, const Login& login, const
   const std::string reader = ServiceHost(cluster, ReaderServiceName(cluster));
   const std::string qualified = WithSqlPort(QualifiedHost(cluster, cluster.name));
   std::string writers;
-  for (int n = 0; n < cluster.writers; ++n) {
+  // A client that picked a writer's own Service would bypass the pooler.
+  for (int n = 0; n < cluster.writers && cluster.At("/pooler").is_null(); ++n) {
     writers += "," + WithSqlPort(ServiceHost(cluster, WriterName(cluster, n)));
   }
   // libpq tries hosts in order, and before version 16 it rejects load_balance_hosts. So the

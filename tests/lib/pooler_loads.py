@@ -54,7 +54,7 @@ class Ledger:
         self.errors: list[str] = []
         self.turns = [0] * clients
         with pooled.connect() as session:
-            session.query("CREATE TABLE ledger (id int)")  # no key, so that a doubled commit shows
+            session.query("DROP TABLE IF EXISTS ledger; CREATE TABLE ledger (id int)")  # no key, so that a doubled commit shows
         self.threads = [Background(lambda n=n: self.work(n)) for n in range(clients)]
 
     def work(self, client: int) -> None:

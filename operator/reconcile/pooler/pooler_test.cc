@@ -2,6 +2,7 @@
 #include "operator/specs/pooler.h"
 
 #include "operator/reconcile/cluster/cluster_test_util.h"
+#include "operator/reconcile/secrets/store.h"
 #include "operator/reconcile/security/security.h"
 
 namespace borealis::reconcile {
@@ -39,6 +40,8 @@ TEST_F(PoolerTest, TakesOverTheEndpointsWithCertificatesAndComesToRest) {
   for (const Json& item : pod.at("/spec/volumes/0/secret/items"_json_pointer)) {
     EXPECT_TRUE(secret["data"].contains(item["key"])) << item;
   }
+  EXPECT_EQ(DataOf(reader_.Get(kube::Secrets(), "ns", "shop-app")).at("jdbc-uri").find("shop-w-"),
+            std::string::npos);
   EXPECT_NE(pod.dump().find("proxy.key"), std::string::npos);
   EXPECT_FALSE(reader_.Get(NetworkPolicies(), "ns", "shop-pooler").is_null());
   const uint64_t writes = api_.writes();

@@ -1,0 +1,15 @@
+# A cluster whose connections are pooled, and stay open when a writer is upgraded or lost.
+apiVersion: borealisdb.io/v1alpha1
+kind: MultiMasterCluster
+metadata:
+  name: shop
+spec:
+  writers:
+    replicas: 3
+  storage:
+    members: 6
+    size: 2Gi
+  pooler:
+    replicas: 3
+    resources:
+      requests: {cpu: 50m, memory: 64Mi}
