@@ -145,6 +145,8 @@ LoadComparison CompareLoads(const Json& criteria, const Json& before, const Json
            NumberText(after.value(figure, 0.0) / unit);
   };
   const double errors = after.value("errorPercent", 0.0) - before.value("errorPercent", 0.0);
+  // Without a successful transaction there is no latency to compare.
+  const double latency = after.value("p95Us", 0.0) > 0 ? percent("p95Us") : 0;
   struct Check {
     double worse_by;
     const char* limit;
@@ -153,12 +155,12 @@ LoadComparison CompareLoads(const Json& criteria, const Json& before, const Json
   const Check checks[] = {
       {-percent("perSecond"), "maxThroughputDecreasePercent",
        "throughput " + both("perSecond", 1) + " a second"},
-      {percent("p95Us"), "maxLatencyIncreasePercent", "p95 " + both("p95Us", 1000) + " ms"},
+      {latency, "maxLatencyIncreasePercent", "p95 " + both("p95Us", 1000) + " ms"},
       {errors, "maxErrorIncreasePercent", "errors " + both("errorPercent", 1) + "%"}};
   LoadComparison result{true,
                         "",
                         {{"throughputPercent", ToTenths(percent("perSecond"))},
-                         {"p95Percent", ToTenths(percent("p95Us"))},
+                         {"p95Percent", ToTenths(latency)},
                          {"errorPoints", ToTenths(errors)}}};
   for (const Check& check : checks) {
     result.message += (result.message.empty() ? "" : ", ") + check.text;

@@ -3,12 +3,16 @@
 // The identity records them, and only spec.version or a Restart with updateImages changes that
 // record. So a new operator, with new images of its own, restarts nothing.
 #include <algorithm>
+#include <string_view>
 
+#include "common/base/version.h"
 #include "operator/reconcile/cluster/objects.h"
 #include "operator/reconcile/cluster/window.h"
 
 namespace borealis::reconcile {
 namespace {
+
+static_assert(std::string_view(kSoftwareVersion).starts_with(specs::kOwnVersion));
 
 constexpr char kFirstRelease[] = "0.1";
 
