@@ -53,6 +53,11 @@ std::vector<TablePtr> LeavesOf(const CatalogSnapshot& catalog, const TablePtr& t
   return leaves;
 }
 
+bool HasRowSecurityOver(const CatalogSnapshot& catalog, const TableDescriptor& table) {
+  const auto restricts = [](const TablePtr& above) { return above->row_security; };
+  return table.row_security || std::ranges::any_of(AncestorsOf(catalog, table), restricts);
+}
+
 int InheritCount(const CatalogSnapshot& catalog, const TableDescriptor& table,
                  const ColumnDescriptor& column) {
   return static_cast<int>(std::ranges::count_if(table.parents, [&](TableId id) {

@@ -25,6 +25,9 @@ std::vector<TablePtr> PartitionAncestorsOf(const CatalogSnapshot& catalog,
 // Returns the partitions that hold the rows of a partitioned table; for any other, the table.
 std::vector<TablePtr> LeavesOf(const CatalogSnapshot& catalog, const TablePtr& table);
 
+// Returns whether the table, or one above it through which its rows are read, has row security.
+bool HasRowSecurityOver(const CatalogSnapshot& catalog, const TableDescriptor& table);
+
 // Return how many direct parents a column or constraint of the table comes from.
 int InheritCount(const CatalogSnapshot& catalog, const TableDescriptor& table,
                  const ColumnDescriptor& column);

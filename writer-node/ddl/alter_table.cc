@@ -27,6 +27,9 @@ using parser::AlterCommand;
 SqlStatus DropPart(Context& c, TableDescriptor* table, const Object& part,
                    const AlterCommand& command) {
   SQL_ASSIGN_OR_RETURN(std::vector<Object> parts, InheritedPartsToDrop(c, *table, command));
+  for (const TablePtr& below : catalog::DescendantsOf(c.catalog(), *table)) {
+    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *below, "ALTER TABLE"));
+  }
   parts.insert(parts.begin(), part);
   SQL_RETURN_IF_ERROR(DropObjects(c, parts, command.cascade));
   SQL_ASSIGN_OR_RETURN(*table, c.Edit(table->id));
@@ -272,8 +275,10 @@ SqlStatus AlterSequenceRelation(Context& c, const Relation& relation, const Alte
 
 SqlStatus AlterIndexRelation(Context& c, const Relation& relation, const AlterCommand& command) {
   if (command.action == AlterAction::kAlreadySo) return {};
-  if (command.action == AlterAction::kAttachPartition)
-    return AttachIndex(c, relation, command.other);
+  if (command.action == AlterAction::kAttachPartition) {
+    if (command.bound.location < 0) return AttachIndex(c, relation, command.other);
+    return {"42P17", Quoted(relation.name()) + " is not a partitioned table"};
+  }
   if (command.action == AlterAction::kOwner) {
     SQL_ASSIGN_OR_RETURN(const Oid owner, c.FindOwner(command.owner));
     if (owner != relation.table->owner) {
@@ -336,7 +341,10 @@ SqlStatus RunRetypes(Context& c, const std::vector<TablePtr>& originals,
     SQL_RETURN_IF_ERROR(
         CheckAlterKeepsFamily(c, *c.catalog().FindTable(originals[0]->id), *command));
   }
-  return AlterColumnTypes(c, originals, commands);
+  for (const TablePtr& each : originals) {
+    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *each, "ALTER TABLE"));
+  }
+return AlterColumnTypes(c, originals, commands);
 }
 
 }  // namespace

@@ -49,13 +49,13 @@ SqlStatus CheckCanAttach(Context& c, const TableDescriptor& parent, const TableD
     if (column.generated_sql.empty() || std::ranges::none_of(above, routes_by_it)) continue;
     return {"42P17", "cannot use generated column " + Quoted(column.name) + " in partition key"};
   }
+  const std::vector<TablePtr> below = catalog::DescendantsOf(c.catalog(), table);
   for (const ConstraintDescriptor& key : parent.constraints) {
-    if (key.ref_table != table.id) continue;
-    return {"55006", "cannot attach table " + Quoted(table.name) +
-                         " as a partition because it is referenced by foreign key " +
-                         Quoted(key.name)};
+    const auto is_referenced = [&key](const TablePtr& each) { return each->id == key.ref_table; };
+    if (key.ref_table != table.id && std::ranges::none_of(below, is_referenced)) continue;
+    return {"0A000", "cannot attach table " + Quoted(table.name) + " as a partition because it is referenced by foreign key " + Quoted(key.name)};
   }
-  return {};
+return {};
 }
 
 SqlStatus AttachTable(Context& c, const TableDescriptor& parent, TableId id,

@@ -106,10 +106,12 @@ bool MayLeaveDefaultsBehind(const catalog::CatalogSnapshot& catalog, const Objec
 
 // Those who still read the index see it at their snapshots, so one step is enough.
 SqlStatus DropIndexConcurrently(Context& c, const Object& index) {
-  if (c.catalog().FindTableByOid(index.oid)->is_partitioned()) {
+  const TablePtr owner = c.catalog().FindTableByOid(index.oid);
+if (owner->is_partitioned()) {
+if (owner->persistence == Persistence::kTemporary) return DropObjects(c, {index}, /*cascade=*/false);
     return {"0A000", "cannot drop partitioned " + Describe(c, index) + " concurrently"};
   }
-  const TableId id = c.catalog().FindTableByOid(index.oid)->id;
+  const TableId id = owner->id;
   const Step drop = [&](Context& step) {
     const TablePtr table = step.catalog().FindTable(id);
     const bool gone = table == nullptr || IndexByOid(*table, index.part) == nullptr;

@@ -109,9 +109,8 @@ SqlStatus Serialization(const Status& status, const txn::Txn& txn,
   error.mutable_error().schema_name = table->schema;
   error.mutable_error().table_name = table->name;
   // The key may be that of a row that a policy hides.
-  const auto restricts = [](const catalog::TablePtr& each) { return each->row_security; };
-  if (restricts(table) || std::ranges::any_of(catalog::AncestorsOf(*snapshot, *table), restricts))
-    return std::move(error).WithDetail("A row of table \"" + table->name + "\" was changed by " +
+  if (catalog::HasRowSecurityOver(*snapshot, *table))
+return std::move(error).WithDetail("A row of table \"" + table->name + "\" was changed by " +
                                        who + ".");
   error.set_detail(conflict->range
                        ? "Rows of table \"" + table->name + "\" that were read, " +

@@ -9,6 +9,7 @@
 #include "writer-node/session/conflict_log.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/statement_context.h"
+#include "writer-node/catalog/inheritance.h"
 
 namespace borealis::session {
 namespace {
@@ -56,7 +57,7 @@ void ShowConflictTable(const ConflictRecord& record, const catalog::CatalogSnaps
   if (record.key.empty()) return;
   const catalog::RoleAccess access(database, role);
   const bool reads = (access.On(*table) & catalog::kSelectPrivilege) != 0 &&
-                     (!table->row_security || access.superuser());
+                     (!catalog::HasRowSecurityOver(database, *table) || access.superuser());
   row->key =
       reads ? executor::DescribeKey(*table, IndexId(record.index), record.key) : kHiddenFromRole;
 }
