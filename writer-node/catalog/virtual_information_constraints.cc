@@ -1,7 +1,8 @@
 // The views of information_schema that describe constraints.
-#include "writer-node/catalog/virtual_information.h"
 #include <set>
 #include <tuple>
+
+#include "writer-node/catalog/virtual_information.h"
 
 namespace borealis::catalog {
 namespace {
@@ -130,14 +131,14 @@ void AddCheckClause(RowMaker& rows, std::string_view schema, std::string_view na
 }
 
 void CheckConstraints(RowMaker& rows) {
-// An inherited check has one row in each schema.
-std::set<std::tuple<Oid, std::string, std::string>> seen;
+  // An inherited check has one row in each schema.
+  std::set<std::tuple<Oid, std::string, std::string>> seen;
   for (const auto& [id, table] : rows.catalog().tables()) {
     if (table->kind != RelationKind::kTable || !rows.ActsAs(table->owner)) continue;
     for (const ConstraintDescriptor& check : table->constraints) {
       if (check.type != ConstraintType::kCheck) continue;
       if (!seen.emplace(table->schema_oid, check.name, check.check_sql).second) continue;
-AddCheckClause(rows, table->schema, check.name, check.oid);
+      AddCheckClause(rows, table->schema, check.name, check.oid);
     }
     for (const ColumnDescriptor& column : VisibleColumns(*table)) {
       if (!column.not_null) continue;

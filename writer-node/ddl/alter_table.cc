@@ -344,7 +344,7 @@ SqlStatus RunRetypes(Context& c, const std::vector<TablePtr>& originals,
   for (const TablePtr& each : originals) {
     SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *each, "ALTER TABLE"));
   }
-return AlterColumnTypes(c, originals, commands);
+  return AlterColumnTypes(c, originals, commands);
 }
 
 }  // namespace

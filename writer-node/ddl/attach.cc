@@ -53,9 +53,11 @@ SqlStatus CheckCanAttach(Context& c, const TableDescriptor& parent, const TableD
   for (const ConstraintDescriptor& key : parent.constraints) {
     const auto is_referenced = [&key](const TablePtr& each) { return each->id == key.ref_table; };
     if (key.ref_table != table.id && std::ranges::none_of(below, is_referenced)) continue;
-    return {"0A000", "cannot attach table " + Quoted(table.name) + " as a partition because it is referenced by foreign key " + Quoted(key.name)};
+    return {"0A000", "cannot attach table " + Quoted(table.name) +
+                         " as a partition because it is referenced by foreign key " +
+                         Quoted(key.name)};
   }
-return {};
+  return {};
 }
 
 SqlStatus AttachTable(Context& c, const TableDescriptor& parent, TableId id,

@@ -107,8 +107,9 @@ bool MayLeaveDefaultsBehind(const catalog::CatalogSnapshot& catalog, const Objec
 // Those who still read the index see it at their snapshots, so one step is enough.
 SqlStatus DropIndexConcurrently(Context& c, const Object& index) {
   const TablePtr owner = c.catalog().FindTableByOid(index.oid);
-if (owner->is_partitioned()) {
-if (owner->persistence == Persistence::kTemporary) return DropObjects(c, {index}, /*cascade=*/false);
+  if (owner->is_partitioned()) {
+    if (owner->persistence == Persistence::kTemporary)
+      return DropObjects(c, {index}, /*cascade=*/false);
     return {"0A000", "cannot drop partitioned " + Describe(c, index) + " concurrently"};
   }
   const TableId id = owner->id;

@@ -163,8 +163,9 @@ SqlStatus AddForeignKey(Context& c, TableDescriptor* table, const ConstraintClau
   SQL_ASSIGN_OR_RETURN(key.delete_set_columns,
                        ForeignKeyColumns(*table, definition.delete_set_columns));
   std::set<ColumnId> listed;
-  std::erase_if(key.delete_set_columns, [&listed](ColumnId id) { return !listed.insert(id).second; });
-SQL_RETURN_IF_ERROR(CheckActions(*table, key));
+  std::erase_if(key.delete_set_columns,
+                [&listed](ColumnId id) { return !listed.insert(id).second; });
+  SQL_RETURN_IF_ERROR(CheckActions(*table, key));
   SQL_RETURN_IF_ERROR(FindReferencedKey(*parent, definition.ref_columns, &key));
   for (const ColumnId id : key.ref_columns) {
     if ((c.access().On(*parent, *parent->FindColumn(id)) & catalog::kReferencesPrivilege) == 0) {

@@ -35,8 +35,10 @@ class KeyCopier {
   KeyCopier(Context& c, TableId fresh) : c_(c), fresh_(fresh) {}
 
   SqlStatus CopyTo(const TableDescriptor& parent, const TableDescriptor& old) {
-    if (std::ranges::count(parent.constraints, ConstraintType::kForeignKey, &ConstraintDescriptor::type) == 0) return {};
-TableDescriptor partition = old;
+    if (std::ranges::count(parent.constraints, ConstraintType::kForeignKey,
+                           &ConstraintDescriptor::type) == 0)
+      return {};
+    TableDescriptor partition = old;
     for (const ConstraintDescriptor& key : parent.constraints) {
       if (key.type != ConstraintType::kForeignKey) continue;
       SQL_RETURN_IF_ERROR(Take(KeyForPartition(parent, key, partition), &partition));

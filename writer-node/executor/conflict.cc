@@ -110,7 +110,7 @@ SqlStatus Serialization(const Status& status, const txn::Txn& txn,
   error.mutable_error().table_name = table->name;
   // The key may be that of a row that a policy hides.
   if (catalog::HasRowSecurityOver(*snapshot, *table))
-return std::move(error).WithDetail("A row of table \"" + table->name + "\" was changed by " +
+    return std::move(error).WithDetail("A row of table \"" + table->name + "\" was changed by " +
                                        who + ".");
   error.set_detail(conflict->range
                        ? "Rows of table \"" + table->name + "\" that were read, " +

@@ -4,12 +4,12 @@
 
 #include "common/env/fiber.h"
 #include "common/locks/client.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/session/conflict_log.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/statement_context.h"
-#include "writer-node/catalog/inheritance.h"
 
 namespace borealis::session {
 namespace {
