@@ -12,7 +12,8 @@ class ParameterTestTest : public ChaosTestTest {
  protected:
   void Start(const char* spec) {
     Json source = Json::parse(R"({"metadata": {"name": "shop", "namespace": "ns"},
-      "spec": {"options": {"work_mem": "8MB"}, "serviceTemplate": {"spec": {"type": "LoadBalancer"}},
+      "spec": {"options": {"work_mem": "8MB"},
+               "serviceTemplate": {"spec": {"type": "LoadBalancer"}},
                "backup": {"volume": {"claimName": "b"}},
                "writers": {"podTemplate": {"metadata": {"labels": {"app": "db"}}}}},
       "status": {"observedGeneration": 1, "storage": {"size": "30Gi"},
