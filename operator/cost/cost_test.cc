@@ -81,7 +81,8 @@ TEST(Estimate, RefusesABadPriceAndSurvivesABadTemplate) {
       "spec.cost.prices.cpuHour must be a number from 0 to 1000000");
   for (const char* spec : {R"({"writers": {"podTemplate": {"spec": {"containers": 5}}}})",
                            R"({"writers": {"podTemplate": {"spec": {"initContainers": ["x"],
-                               "containers": [7, {"resources": {"requests": {"cpu": "lots"}}}]}}}})"}) {
+                               "containers": [7,
+                               {"resources": {"requests": {"cpu": "lots"}}}]}}}})"}) {
     EXPECT_EQ(EstimateManifest(Manifest(spec))->Find("writers").monthly_cents, 0) << spec;
   }
 }
