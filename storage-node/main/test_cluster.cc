@@ -20,23 +20,22 @@
 namespace borealis::storage_main {
 namespace {
 
-// Ports that were free a moment ago, all different. Linux gives odd ones to bind() and even ones to
-// connect() while it can, so no connection takes that of a member that is down.
+// The ports stay bound, without listening, until the test program ends. The kernel therefore gives
+// them to no test that runs side by side, and SO_REUSEADDR lets the members listen on them.
 std::vector<uint16_t> FreePorts(size_t count) {
-  std::vector<int> sockets;
   std::vector<uint16_t> ports;
   while (ports.size() < count) {
-    const int s = socket(AF_INET, SOCK_STREAM, 0);
+    const int s = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int on = 1;
+    if (setsockopt(s, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0) abort();
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof(address);
     if (bind(s, reinterpret_cast<sockaddr*>(&address), size) != 0) abort();
     if (getsockname(s, reinterpret_cast<sockaddr*>(&address), &size) != 0) abort();
-    sockets.push_back(s);
     ports.push_back(ntohs(address.sin_port));
   }
-  for (const int s : sockets) close(s);
   return ports;
 }
 

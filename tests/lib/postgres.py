@@ -14,6 +14,7 @@ import time
 from pgclient import Connection, ConnectionLost, PgError
 
 BIN = pathlib.Path("/usr/lib/postgresql/15/bin")
+RESERVED = []
 SETTINGS = (
     "listen_addresses=127.0.0.1",
     "unix_socket_directories=",
@@ -64,8 +65,15 @@ def writer_of(cluster, number=1):
 
 
 def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return probe.getsockname()[1]
+    """Returns a port for a server that sets SO_REUSEADDR, as all of ours do.
+
+    The port stays bound, without listening, until this process ends. The kernel therefore gives it
+    to no test that runs side by side, not even while the server is down."""
+    holder = socket.socket()
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(("127.0.0.1", 0))
+    RESERVED.append(holder)
+    return holder.getsockname()[1]
 
 
 def wait_until_ready(found, process, log):

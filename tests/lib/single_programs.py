@@ -5,7 +5,6 @@ import json
 import os
 import pathlib
 import shutil
-import socket
 import subprocess
 import tempfile
 import time
@@ -13,14 +12,14 @@ import uuid
 from typing import Any
 
 from pgclient import Connection
+from postgres import free_port
 
 BIN = pathlib.Path(os.environ["BOREALIS_BUILD"]) / "bin"
 PASSWORD = "secret"
 
 
 def free_address() -> str:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return f"127.0.0.1:{probe.getsockname()[1]}"
+    return f"127.0.0.1:{free_port()}"
 
 
 def ctl(*arguments: str) -> subprocess.CompletedProcess[str]:
