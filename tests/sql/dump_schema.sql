@@ -113,3 +113,21 @@ COMMENT ON POLICY own ON price IS 'Sellers';
 REVOKE EXECUTE ON FUNCTION customers FROM PUBLIC;
 GRANT EXECUTE ON ALL PROCEDURES IN SCHEMA public TO :reader;
 ALTER FUNCTION shop.touch OWNER TO :owner;
+
+CREATE TABLE visit (id bigint, at timestamptz NOT NULL, page text CHECK (page <> ''), buyer bigint,
+    PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+CREATE TABLE visit_old PARTITION OF visit FOR VALUES FROM (MINVALUE) TO ('2024-01-01 00:00Z');
+CREATE TABLE shop.visit_rest PARTITION OF visit (page DEFAULT '/') DEFAULT PARTITION BY HASH (id);
+CREATE TABLE visit_even PARTITION OF shop.visit_rest FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+CREATE TABLE visit_odd PARTITION OF shop.visit_rest FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+CREATE INDEX ON visit (lower(page));
+CREATE TRIGGER touch BEFORE INSERT ON visit FOR EACH ROW EXECUTE FUNCTION shop.touch();
+ALTER TABLE visit_old DISABLE TRIGGER touch;
+INSERT INTO visit VALUES (1, '2023-05-06 07:08Z', '/a'), (2, '2024-05-06 07:08Z', '/b'), (3, '2024-05-06 07:08Z', '/c');
+CREATE TABLE word (spelling text, weight numeric) PARTITION BY LIST (lower(spelling));
+CREATE TABLE word_short PARTITION OF word FOR VALUES IN ('a', 'it''s', NULL) PARTITION BY RANGE (weight, (length(spelling) + 1));
+CREATE TABLE word_light PARTITION OF word_short FOR VALUES FROM (-1, -2) TO (1.5, MAXVALUE);
+CREATE TABLE vehicle (wheels int NOT NULL DEFAULT 4 CONSTRAINT has_wheels CHECK (wheels > 0), maker text);
+CREATE TABLE truck (load int) INHERITS (vehicle);
+ALTER TABLE truck ALTER maker SET NOT NULL, ALTER wheels SET DEFAULT 6;
+INSERT INTO truck VALUES (6, 'Volta', 10);
