@@ -48,7 +48,7 @@ Status Replicate(Shared* shared, env::Duration retry_for) {
   const env::Clock& clock = env::SystemClock();
   std::optional<env::MonotonicTime> failing_since;
   for (;;) {
-    const Status status = Follower(shared).Run();
+    Status status = Follower(shared).Run();
     if (!status.ok()) {
       if (!failing_since || shared->healthy_at > *failing_since) failing_since = clock.Monotonic();
       if (clock.Monotonic() - *failing_since >= retry_for) return status;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <optional>
 #include <sstream>
 #include <utility>
@@ -47,7 +48,7 @@ std::optional<env::Duration> ParseGoDuration(const std::string& text) {
     seconds += number * unit->second;
   } while (at < text.size());
   if (seconds > 1e9) return std::nullopt;
-  return env::Duration(static_cast<int64_t>(seconds * 1e6 + 0.5));
+  return env::Duration(std::llround(seconds * 1e6));
 }
 
 }  // namespace

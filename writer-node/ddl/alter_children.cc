@@ -194,7 +194,7 @@ SqlStatus CheckAlterKeepsFamily(const Context& c, const TableDescriptor& table,
 SqlStatus KeepToParent(const Context& c, const TableDescriptor& before, TableDescriptor* table) {
   const std::vector<TablePtr> children = catalog::ChildrenOf(c.catalog(), *table);
   if (children.empty()) return {};
-  const SqlStatus lacking("42P16", "constraint must be added to child tables too");
+  SqlStatus lacking("42P16", "constraint must be added to child tables too");
   for (const ConstraintDescriptor& check : table->constraints) {
     const bool added = before.FindConstraint(check.name) == nullptr;
     if (added && catalog::FindInheritableCheck(*table, check.name) != nullptr) return lacking;

@@ -39,7 +39,7 @@ Hub::Hub(catalog::Catalog* catalog, env::Random* random, obs::Registry* metrics,
     : slots_(catalog, random, options, std::move(ask)),
       random_(random),
       metrics_(metrics),
-      logger_(logger),
+      logger_(std::move(logger)),
       sent_transactions_(metrics->AddCounter("borealis_replication_sent_transactions_total",
                                              "Transactions streamed to subscribers.")) {
   slots_.txns()->storage()->AddObserver(this);

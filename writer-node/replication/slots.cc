@@ -187,7 +187,7 @@ sql::SqlResult<Slots::Created> Slots::Create(const std::string& name, catalog::O
 
 sql::SqlResult<std::shared_ptr<SlotLease>> Slots::Acquire(const std::string& name, int32_t pid) {
   auto lease = std::make_shared<SlotLease>(this, pid);
-  const sql::SqlStatus missing("42704", SlotNamed(name) + " does not exist");
+  sql::SqlStatus missing("42704", SlotNamed(name) + " does not exist");
   const auto acquire = [&](txn::Txn* txn) -> sql::SqlStatus {
     SQL_ASSIGN_OR_RETURN_BASE(std::optional<Slot> slot, Read(txn, name));
     if (!slot) return missing;
