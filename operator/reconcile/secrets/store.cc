@@ -55,8 +55,11 @@ Result<Json> ReadGivenSecret(const Context& context, const std::string& ns,
   ASSIGN_OR_RETURN(Json secret, ReadSecret(context, ns, name));
   if (secret.is_null() || kube::Label(secret, specs::kWatchedLabel) == "true") return secret;
   // If a policy refuses the label, each periodic run reads the Secret instead.
-  (void)context.api.Patch(kube::Secrets(), ns, name,
-                          {{"metadata", {{"labels", {{specs::kWatchedLabel, "true"}}}}}}, {});
+  Result<Json> labelled =
+      context.api.Patch(kube::Secrets(), ns, name,
+                        {{"metadata", {{"labels", {{specs::kWatchedLabel, "true"}}}}}}, {});
+  // The label changes the resourceVersion, which callers would later take for the user's change.
+  if (labelled.ok()) return labelled;
   return secret;
 }
 
