@@ -206,6 +206,10 @@ Result<Subscribe> DecodeSubscribe(ByteView payload) {
   return subscribe;
 }
 
+// The flags of a request in a stream batch.
+constexpr uint8_t kStreamOwn = 1;
+constexpr uint8_t kStreamStaged = 2;
+
 Bytes EncodeStreamBatch(const StreamBatch& batch) {
   Bytes out;
   PutU64(&out, batch.certified_up_to.value());
@@ -214,12 +218,18 @@ Bytes EncodeStreamBatch(const StreamBatch& batch) {
     PutU64(&out, request.version.value());
     PutU64(&out, request.txn.incarnation.value());
     PutU64(&out, request.txn.sequence);
-    PutU8(&out, request.own ? 1 : 0);
+    PutU8(&out, (request.own ? kStreamOwn : 0) | (request.staged.empty() ? 0 : kStreamStaged));
     PutU32(&out, static_cast<uint32_t>(request.accesses.size()));
     for (const StreamAccess& access : request.accesses) {
       PutU8(&out, static_cast<uint8_t>(access.op));
       PutString(&out, access.key);
       if (access.op == Op::kPut) PutString(&out, access.value);
+    }
+    if (request.staged.empty()) continue;
+    PutU32(&out, static_cast<uint32_t>(request.staged.size()));
+    for (const KeyBounds& bounds : request.staged) {
+      PutString(&out, bounds.first);
+      PutString(&out, bounds.last);
     }
   }
   return out;
@@ -237,8 +247,8 @@ Result<StreamBatch> DecodeStreamBatch(ByteView payload) {
     request.txn.incarnation = Incarnation(r.U64());
     request.txn.sequence = r.U64();
     const uint8_t flags = r.U8();
-    if (flags > 1) r.Fail();
-    request.own = flags == 1;
+    if (flags > (kStreamOwn | kStreamStaged)) r.Fail();
+    request.own = (flags & kStreamOwn) != 0;
     const uint32_t accesses = ReadCount(&r, 5);
     request.accesses.reserve(accesses);
     for (uint32_t k = 0; k < accesses && r.ok(); ++k) {
@@ -249,6 +259,11 @@ Result<StreamBatch> DecodeStreamBatch(ByteView payload) {
       access.key = r.String();
       if (access.op == Op::kPut) access.value = r.String();
       request.accesses.push_back(access);
+    }
+    if ((flags & kStreamStaged) != 0) {
+      request.staged.resize(ReadCount(&r, 8));
+      if (request.staged.empty()) r.Fail();
+      for (KeyBounds& bounds : request.staged) bounds = {r.String(), r.String()};
     }
     batch.requests.push_back(std::move(request));
   }

@@ -179,11 +179,18 @@ struct StreamAccess {
   ByteView key;
   ByteView value;
 };
+// The least and the greatest key of one index, both inclusive.
+struct KeyBounds {
+  ByteView first;
+  ByteView last;
+};
 struct StreamRequest {
   Version version;
   TxnId txn;
   bool own = false;  // of the subscriber: accesses is empty, it has them
   std::vector<StreamAccess> accesses;
+  // Of a large transaction, also an own one: where its chunks wrote. Their rows are not streamed.
+  std::vector<KeyBounds> staged = {};
 };
 // Versions are dense: the first request's version is the one after the last of the batch before.
 struct StreamBatch {

@@ -287,11 +287,14 @@ TEST(Messages, RoundTrips) {
   const Bytes stream = EncodeStreamBatch(
       {Version(9),
        {{Version(9), {Incarnation(1), 2}, false, {{Op::kPut, "k", "v"}, {Op::kDelete, "d", ""}}},
-        {Version(10), {Incarnation(3), 4}, true, {}}}});
+        {Version(10), {Incarnation(3), 4}, true, {}, {{"a", "z"}}}}});
   Result<StreamBatch> batch = DecodeStreamBatch(stream);
   ASSERT_TRUE(batch.ok());
   EXPECT_EQ(batch->requests[0].accesses[1].op, Op::kDelete);
   EXPECT_TRUE(batch->requests[1].own);
+  EXPECT_TRUE(batch->requests[0].staged.empty());
+  EXPECT_EQ(batch->requests[1].staged.at(0).first, "a");
+  EXPECT_EQ(batch->requests[1].staged.at(0).last, "z");
   EXPECT_EQ(DecodeSubscribe(EncodeSubscribe({Version(1), Incarnation(2)}))->origin, Incarnation(2));
   EXPECT_EQ(DecodeAllocateIncarnation(EncodeAllocateIncarnation({8, "w"}))->writer_name, "w");
   EXPECT_EQ(DecodeAllocateIncarnation(EncodeAllocateIncarnation({8, "w"}))->rank, 0u);

@@ -268,6 +268,9 @@ Verdict StateMachine::Certify(const wire::RequestView& view, CertifiedEntry* ent
   }
   if (verdict.kind == VerdictKind::kAccepted) {
     entry->accepted.push_back({verdict.version, view});
+    if (view.part().part == wire::Part::kFinal && level_ >= wire::kLevel2) {
+      entry->accepted.back().staged = large_.ModifiedBounds(txn);
+    }
     RecordWindow(txn);
     AppendToFeed(view, entry);
   }

@@ -31,6 +31,8 @@ inline constexpr uint32_t kLevelMax = wire::kLevelMax;
 struct AcceptedRequest {
   Version version;
   wire::RequestView request;  // borrows from the entry's owner
+  // Of a final part, from level 2 on: the first and last key that the chunks wrote in each index.
+  std::vector<std::pair<Bytes, Bytes>> staged = {};
 };
 
 // A chunk of a large transaction: its rows are written now, and seen once the record commits.

@@ -80,6 +80,14 @@ std::optional<uint64_t> LargeTxns::Staged(TxnId txn) const {
   return it == open_.end() ? std::nullopt : std::optional(it->second->accesses);
 }
 
+std::vector<std::pair<Bytes, Bytes>> LargeTxns::ModifiedBounds(TxnId txn) const {
+  std::vector<std::pair<Bytes, Bytes>> bounds;
+  for (const auto& [prefix, touched] : open_.at(txn)->indexes) {
+    if (touched.modified) bounds.emplace_back(touched.first, touched.last);
+  }
+  return bounds;
+}
+
 Decision LargeTxns::CheckCommitted(std::span<const Access> accesses) {
   Decision decision;
   decision.outcome = Outcome::kAccepted;

@@ -49,6 +49,8 @@ class LargeTxns {
 
   // How many accesses an open transaction has staged; none if it is not open.
   std::optional<uint64_t> Staged(TxnId txn) const;
+  // Returns the first and the last key that it has modified in each index. Requires Staged(txn).
+  std::vector<std::pair<Bytes, Bytes>> ModifiedBounds(TxnId txn) const;
 
   // Whether an access conflicts with what a large transaction recorded that committed after its
   // base version: kAccepted or kConflict. Expects valid accesses.

@@ -129,6 +129,7 @@ size_t StreamHub::FillBatch(const Subscriber& subscriber, wire::StreamBatch* bat
                                        ? wire::StreamAccess{wire::Op::kPut, access.key, {}}
                                        : wire::StreamAccess{access.op, access.key, access.value});
       }
+      for (const auto& [first, last] : accepted.staged) request.staged.push_back({first, last});
       batch->requests.push_back(std::move(request));
     }
   }

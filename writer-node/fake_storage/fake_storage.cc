@@ -9,6 +9,22 @@ using storage_client::Milliseconds;
 using storage_client::ScanPage;
 using storage_client::ScanSpec;
 
+namespace {
+
+std::map<Bytes, std::pair<Bytes, Bytes>> BoundsOfWrites(std::span<const wire::Access> accesses) {
+  std::map<Bytes, std::pair<Bytes, Bytes>> bounds;
+  for (const wire::Access& access : accesses) {
+    if (access.op == wire::Op::kNone) continue;
+    const Bytes key(access.key);
+    auto& [first, last] = bounds.try_emplace(Bytes(wire::IndexPrefixOf(key)), key, key).first->second;
+    first = std::min(first, key);
+    last = std::max(last, key);
+  }
+  return bounds;
+}
+
+}  // namespace
+
 // ---- FakeCluster
 
 // The window never ends: a test is short, and conflicts then always name their winner.
@@ -72,7 +88,8 @@ wire::Verdict FakeCluster::Certify(ByteView request) {
   verdict.kind = wire::VerdictKind::kAccepted;
   verdict.version = decision.version;
   verdicts_[verdict.txn] = verdict;
-  log_.push_back({decision.version, verdict.txn, Bytes(request)});
+  log_.push_back({decision.version, verdict.txn, Bytes(request),
+                  BoundsOfWrites(std::span(accesses).first(part.accesses_before))});
   for (FakeStorage* writer : writers_) writer->Deliver();
   return verdict;
 }
@@ -159,6 +176,9 @@ void FakeStorage::Deliver() {
     for (const wire::Access& access : view.Decode()) {
       if (access.op == wire::Op::kNone) continue;
       request.accesses.push_back({access.op, access.key, access.value});
+    }
+    for (const auto& [index, bounds] : applied.staged) {
+      request.staged.push_back({bounds.first, bounds.second});
     }
     local_ = applied.version;
     const auto observers = observers_;

@@ -51,6 +51,7 @@ class FakeCluster {
     Version version;
     TxnId txn;
     Bytes request;
+    std::map<Bytes, std::pair<Bytes, Bytes>> staged;  // the bounds of its chunks, by index
   };
   certifier::Decision Decide(const TxnId& txn, const std::vector<wire::Access>& accesses);
   const std::optional<Bytes>* At(const Row& row, Version version) const;
