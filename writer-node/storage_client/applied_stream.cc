@@ -111,7 +111,18 @@ void AppliedStream::OwnDecided(uint64_t sequence, Version version) {
   const auto own = own_.find(sequence);
   if (own == own_.end()) return;
   own->second.version = version;
-  if (version <= version_) own_.erase(own);  // a restart had skipped it
+  if (version <= version_) return void(own_.erase(own));  // a restart had skipped it
+  // The verdict says all that the stream would, except where the chunks of a large one wrote.
+  if (version != version_.Next() || own->second.request->front() != wire::kRequestFormat) return;
+  wire::StreamRequest request{version, {origin_, sequence}, true, {}};
+  Deliver(&request);
+  Advance();
+}
+
+void AppliedStream::Advance() {
+  const Version reached = version_;
+  for (StreamObserver* observer : observers_) observer->OnAdvanced(reached);
+  advanced_.NotifyAll();
 }
 
 bool AppliedStream::Deliver(wire::StreamRequest* request) {
@@ -160,18 +171,18 @@ void AppliedStream::OnBatch(MemberId from, uint64_t request_id, ByteView payload
     }
   }
   if (complete && batch->certified_up_to > known_) known_ = batch->certified_up_to;
-  const Version reached = version_;
-  for (StreamObserver* observer : observers_) observer->OnAdvanced(reached);
-  advanced_.NotifyAll();
+  Advance();
 }
 
 void AppliedStream::Restart(Version base) {
-  if (base < version_) return;
-  version_ = base;
-  std::erase_if(
-      own_, [base](const auto& own) { return own.second.version && own.second.version <= base; });
-  for (StreamObserver* observer : observers_) observer->OnGap(base);
-  advanced_.NotifyAll();
+  // Own verdicts may have carried the stream past the base meanwhile; then nothing was skipped.
+  if (base >= version_) {
+    version_ = base;
+    std::erase_if(
+        own_, [base](const auto& own) { return own.second.version && own.second.version <= base; });
+    for (StreamObserver* observer : observers_) observer->OnGap(base);
+    advanced_.NotifyAll();
+  }
   const MemberId nearest = members_->Nearest();
   if (nearest != source_) Leave();
   if (nearest) Subscribe(nearest);

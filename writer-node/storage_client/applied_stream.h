@@ -36,6 +36,7 @@ class AppliedStream {
     own_[sequence] = {std::move(request), Version()};
   }
   // It committed at that version: the bytes go when the stream passes it, by bringing it or not.
+  // If that is the next version, the observers get it during this call.
   void OwnDecided(uint64_t sequence, Version version);
   size_t kept() const { return own_.size(); }
   // It did not commit.
@@ -66,6 +67,8 @@ class AppliedStream {
   void Retry();
   void ArmWatchdog();
   bool Deliver(wire::StreamRequest* request);
+  // Tells observers and waiters of the version reached.
+  void Advance();
 
   env::Loop& loop_;
   Members* const members_;

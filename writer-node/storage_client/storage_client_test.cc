@@ -258,11 +258,38 @@ TEST(StorageClient, ACommitThatTimesOutIsResolvedByItsId) {
       Milliseconds(20000));
 }
 
+// Commits as another writer, so that only the stream can bring the version.
+void CommitElsewhere(Fixture& f) {
+  FakeStorage other(&f.group.cluster, "elsewhere");
+  wire::RequestBuilder builder;
+  builder.AddPoint(wire::AccessKind::kUpdate, wire::Op::kPut, kPrefix + "elsewhere", "v",
+                   f.group.cluster.version());
+  EXPECT_TRUE(other.Commit(other.NextTxnId(), builder, Milliseconds(1000)).ok());
+}
+
+TEST(StorageClient, AnOwnVerdictForTheNextVersionNeedsNoStream) {
+  WithMembers([](Fixture& f) {
+    for (auto& member : f.members) member->HoldStream(true);
+    const auto next = f.Put("a", "1");
+    ASSERT_TRUE(next.ok());
+    EXPECT_EQ(f.client->local_version(), next->version);
+    EXPECT_EQ(f.recorder.rows[kPrefix + "a"], "1");
+    CommitElsewhere(f);
+    const auto later = f.Put("a", "2");
+    ASSERT_TRUE(later.ok());
+    EXPECT_EQ(f.client->local_version(), next->version);
+    for (auto& member : f.members) member->HoldStream(false);
+    EXPECT_TRUE(f.client->WaitForLocal(later->version, Milliseconds(10000)).ok());
+    EXPECT_EQ(f.recorder.versions.size(), 3u);
+  });
+}
+
 TEST(StorageClient, StreamMovesFromASilentMemberWithoutGapOrRepeat) {
   WithMembers([](Fixture& f) {
     for (int i = 0; i < 5; ++i) EXPECT_TRUE(f.Put("k" + std::to_string(i), "v").ok());
     ASSERT_EQ(f.client->stream_source(), MemberId(2));
     f.member(2).mute = true;
+    CommitElsewhere(f);
     for (int i = 5; i < 10; ++i) EXPECT_TRUE(f.Put("k" + std::to_string(i), "v").ok());
     EXPECT_TRUE(f.client->WaitForLocal(f.group.cluster.version(), Milliseconds(2000)).ok());
     EXPECT_NE(f.client->stream_source(), MemberId(2));
@@ -273,7 +300,7 @@ TEST(StorageClient, StreamMovesFromASilentMemberWithoutGapOrRepeat) {
     for (size_t i = 1; i < f.recorder.versions.size(); ++i) {
       EXPECT_EQ(f.recorder.versions[i], f.recorder.versions[i - 1] + 1);
     }
-    EXPECT_EQ(f.recorder.versions.size(), 11u);
+    EXPECT_EQ(f.recorder.versions.size(), 12u);
     EXPECT_EQ(f.recorder.gaps, 0);
   });
 }
@@ -284,6 +311,7 @@ TEST(StorageClient, ARestartOfTheStreamLeavesNothingBehind) {
     EXPECT_TRUE(f.client->WaitForLocal(f.group.cluster.version(), Milliseconds(2000)).ok());
     // The source falls silent, and no member has what it would have brought next.
     f.member(2).mute = true;
+    CommitElsewhere(f);
     auto verdict = f.Put("b", "1");
     ASSERT_TRUE(verdict.ok());
     EXPECT_EQ(f.client->kept_requests(), 1u);
@@ -299,7 +327,7 @@ TEST(StorageClient, ARestartOfTheStreamUnsubscribesAtTheOldSource) {
     EXPECT_TRUE(f.Put("a", "1").ok());
     EXPECT_TRUE(f.client->WaitForLocal(f.group.cluster.version(), Milliseconds(2000)).ok());
     f.member(2).mute = true;
-    EXPECT_TRUE(f.Put("b", "1").ok());
+    CommitElsewhere(f);
     EXPECT_TRUE(f.client->WaitForLocal(f.group.cluster.version(), Milliseconds(2000)).ok());
     const MemberId old = f.client->stream_source();
     ASSERT_NE(old, MemberId(2));
