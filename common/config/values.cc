@@ -167,6 +167,7 @@ std::string FormatValue(Type type, const Value& value) {
     case Type::kDuration:
       return FormatWithUnit(std::get<env::Duration>(value).count(), kTimeUnits);
     case Type::kBytes:
+      if (std::get<int64_t>(value) < 0) return std::to_string(std::get<int64_t>(value));
       return FormatWithUnit(std::get<int64_t>(value), kSizeUnits);
   }
   return "";
