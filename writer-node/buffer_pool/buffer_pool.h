@@ -1,9 +1,5 @@
-// The one interface through which transactions read committed rows at a version.
-//
-// This version passes every read on to the storage members. Later it keeps key ranges with their
-// recent versions: a miss registers the range as loading at stream position p, fetches all versions
-// in [oldest local snapshot, p] and queues later batches of the stream meanwhile, so what it holds
-// is exact (protocol of reads, docs/design/transactions.md). Users of this header will not change.
+// The one interface through which transactions read committed rows at a version. Pool (pool.h)
+// answers from memory where it can; PassThrough always asks a member.
 //
 // Threads: the writer's loop; calls block the calling fiber.
 #pragma once
@@ -15,9 +11,20 @@
 
 namespace borealis::buffer_pool {
 
+using storage_client::BorrowedPage;
 using storage_client::KeyValue;
+using storage_client::RowView;
 using storage_client::ScanPage;
 using storage_client::ScanSpec;
+
+// How much of a key range can be read without asking a member.
+struct Residency {
+  uint64_t held_bytes = 0;  // estimates, as is held_rows
+  uint64_t held_rows = 0;
+  uint64_t capacity_bytes = 0;  // of the whole pool; 0 without one
+  bool complete = false;        // true only if all of the range is held
+  bool local = false;           // a temporary table, which no member has
+};
 
 class Reader {
  public:
@@ -28,6 +35,10 @@ class Reader {
   virtual Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                              std::span<const Bytes> keys) = 0;
   virtual Result<ScanPage> Scan(Version version, const ScanSpec& spec) = 0;
+  // Does the same into `page`, whose contents are replaced.
+  virtual Status ScanBorrowed(Version version, const ScanSpec& spec, BorrowedPage* page) = 0;
+  // Describes [start, end) of one index. Does not block.
+  virtual Residency ResidencyOf(ByteView start, ByteView end) const = 0;
 };
 
 // Passes everything on. Borrows the storage.
@@ -38,6 +49,10 @@ class PassThrough : public Reader {
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
   Result<ScanPage> Scan(Version version, const ScanSpec& spec) override;
+  Status ScanBorrowed(Version version, const ScanSpec& spec, BorrowedPage* page) override {
+    return storage_->ScanBorrowed(version, spec, page);
+  }
+  Residency ResidencyOf(ByteView, ByteView) const override { return {}; }
 
  private:
   storage_client::Storage* storage_;

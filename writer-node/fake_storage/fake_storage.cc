@@ -16,7 +16,8 @@ std::map<Bytes, std::pair<Bytes, Bytes>> BoundsOfWrites(std::span<const wire::Ac
   for (const wire::Access& access : accesses) {
     if (access.op == wire::Op::kNone) continue;
     const Bytes key(access.key);
-    auto& [first, last] = bounds.try_emplace(Bytes(wire::IndexPrefixOf(key)), key, key).first->second;
+    auto& [first, last] =
+        bounds.try_emplace(Bytes(wire::IndexPrefixOf(key)), key, key).first->second;
     first = std::min(first, key);
     last = std::max(last, key);
   }

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -47,6 +48,26 @@ struct ScanPage {
   // True: more rows may follow; continue with `resume` as the new start (forward) or end (reverse).
   bool more = false;
   Bytes resume;
+};
+
+struct RowView {
+  ByteView key;
+  ByteView value;
+};
+
+// A ScanPage whose rows are not copied. The views stay valid, also over waits and on any thread,
+// until the page is cleared, filled again or destroyed.
+struct BorrowedPage {
+  std::vector<RowView> rows;
+  bool more = false;
+  Bytes resume;
+  std::vector<std::shared_ptr<const void>> pins;  // own the immutable bytes behind `rows`
+
+  // Empties it, and keeps the capacity of its vectors.
+  void Clear();
+  // Replaces the contents by those of `page`.
+  void Adopt(ScanPage page);
+  ScanPage Copy() const;
 };
 
 // One accepted transaction of the applied stream. `batch` order is log order and versions are
@@ -100,6 +121,8 @@ class Storage {
                                                              std::span<const Bytes> keys) = 0;
   // One page of rows at a version. kUnavailable, kBelowHorizon.
   virtual Result<ScanPage> Scan(Version version, const ScanSpec& spec) = 0;
+  // Does the same into `page`, whose contents are replaced.
+  virtual Status ScanBorrowed(Version version, const ScanSpec& spec, BorrowedPage* page);
 
   // Reserves the next sequence of this incarnation. Every id must end in exactly one Commit or
   // Abandon: until then it holds back the watermark. One that is not used for long while others

@@ -330,6 +330,13 @@ Result<std::vector<std::optional<Bytes>>> StorageClient::MultiGet(Version versio
 }
 
 Result<ScanPage> StorageClient::Scan(Version version, const ScanSpec& spec) {
+  BorrowedPage page;
+  RETURN_IF_ERROR(ScanBorrowed(version, spec, &page));
+  return page.Copy();
+}
+
+Status StorageClient::ScanBorrowed(Version version, const ScanSpec& spec, BorrowedPage* page) {
+  page->Clear();
   const Pin pin(&pins_, version);
   wire::ScanRequest request;
   request.version = version;
@@ -338,16 +345,16 @@ Result<ScanPage> StorageClient::Scan(Version version, const ScanSpec& spec) {
   request.reverse = spec.reverse;
   request.rows_max = spec.rows_max;
   request.bytes_max = spec.bytes_max;
-  ASSIGN_OR_RETURN(
-      const Reply reply,
-      ReadAnywhere(wire::FrameType::kScan, wire::EncodeScan(request), wire::FrameType::kScanReply));
-  ASSIGN_OR_RETURN(const wire::ScanReply decoded, wire::DecodeScanReply(reply.payload));
-  ScanPage page;
-  page.more = decoded.more;
-  page.resume = Bytes(decoded.resume);
-  page.rows.reserve(decoded.rows.size());
-  for (const auto& row : decoded.rows) page.rows.push_back({Bytes(row.key), Bytes(row.value)});
-  return page;
+  ASSIGN_OR_RETURN(Reply reply, ReadAnywhere(wire::FrameType::kScan, wire::EncodeScan(request),
+                                             wire::FrameType::kScanReply));
+  auto payload = std::make_shared<const Bytes>(std::move(reply.payload));
+  ASSIGN_OR_RETURN(const wire::ScanReply decoded, wire::DecodeScanReply(*payload));
+  page->pins.push_back(std::move(payload));
+  page->more = decoded.more;
+  page->resume = decoded.resume;
+  page->rows.reserve(decoded.rows.size());
+  for (const auto& row : decoded.rows) page->rows.push_back({row.key, row.value});
+  return Status::Ok();
 }
 
 // ---- commits

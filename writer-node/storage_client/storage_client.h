@@ -92,6 +92,7 @@ class StorageClient final : public Storage {
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
   Result<ScanPage> Scan(Version version, const ScanSpec& spec) override;
+  Status ScanBorrowed(Version version, const ScanSpec& spec, BorrowedPage* page) override;
   TxnId NextTxnId() override;
   void Abandon(const TxnId& txn) override;
   Result<wire::Verdict> Commit(const TxnId& txn, const wire::RequestBuilder& request,

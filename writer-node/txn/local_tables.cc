@@ -138,4 +138,17 @@ Result<buffer_pool::ScanPage> LocalTables::Scan(Version version,
   return page;
 }
 
+Status LocalTables::ScanBorrowed(Version version, const buffer_pool::ScanSpec& spec,
+                                 buffer_pool::BorrowedPage* page) {
+  if (!Holds(spec.start)) return shared_->ScanBorrowed(version, spec, page);
+  ASSIGN_OR_RETURN(buffer_pool::ScanPage copied, Scan(version, spec));
+  page->Adopt(std::move(copied));
+  return Status::Ok();
+}
+
+buffer_pool::Residency LocalTables::ResidencyOf(ByteView start, ByteView end) const {
+  if (!Holds(start)) return shared_->ResidencyOf(start, end);
+  return {.complete = true, .local = true};
+}
+
 }  // namespace borealis::txn

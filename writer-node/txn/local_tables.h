@@ -43,6 +43,9 @@ class LocalTables final : public buffer_pool::Reader {
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
   Result<buffer_pool::ScanPage> Scan(Version version, const buffer_pool::ScanSpec& spec) override;
+  Status ScanBorrowed(Version version, const buffer_pool::ScanSpec& spec,
+                      buffer_pool::BorrowedPage* page) override;
+  buffer_pool::Residency ResidencyOf(ByteView start, ByteView end) const override;
 
  private:
   struct Table {

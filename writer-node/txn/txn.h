@@ -54,7 +54,10 @@ class WriteBuffer;
 struct KeyAccess;
 struct RowLockBatch;
 
+using buffer_pool::BorrowedPage;
 using buffer_pool::KeyValue;
+using buffer_pool::Residency;
+using buffer_pool::RowView;
 using buffer_pool::ScanPage;
 using buffer_pool::ScanSpec;
 using wire::AccessKind;
@@ -252,6 +255,15 @@ class Txn {
   // asked for, and empty before the end. In a serializable transaction the range must lie within
   // one index.
   Result<ScanPage> Scan(const ScanSpec& spec, ReadRecord record = ReadRecord::kFetched);
+  // Does the same without copying stored rows. Replaces the contents of `page`.
+  Status ScanBorrowed(const ScanSpec& spec, ReadRecord record, BorrowedPage* page);
+  // Returns how much of [start, end), within one index, can be read without asking a member.
+  Residency ResidencyOf(ByteView start, ByteView end) const;
+  // Returns whether this transaction has written a key of [start, end).
+  bool HasWritesIn(ByteView start, ByteView end) const;
+  // Accounts for [start, end) as Scan() would, for a range that was read at the snapshot elsewhere.
+  Status NoteRangeRead(ByteView start, ByteView end);
+  storage_client::Storage* storage() const;
 
   // Whether what is read joins the access list: in a serializable transaction that may write, or
   // has written before it became read-only. Any other read-only one needs no certification: its
