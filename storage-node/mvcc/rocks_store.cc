@@ -24,7 +24,6 @@ namespace {
 
 constexpr uint8_t kStoreFormat = 1;
 constexpr char kFormatKey[] = "format";     // u8 format, 16 bytes cluster id
-constexpr char kRecordPrefix[] = "large/";  // then u32 BE record: u64 version
 
 // The bloom filter's unit is the user key: one probe tells that no version of it is in a file.
 class UserKeyTransform final : public rocksdb::SliceTransform {
@@ -36,7 +35,7 @@ class UserKeyTransform final : public rocksdb::SliceTransform {
   bool InDomain(const rocksdb::Slice& key) const override { return key.size() >= kStampBytes; }
 };
 
-// One hint for all keys: see Apply.
+// One hint for all keys, as batches are sorted.
 class NoPrefix final : public rocksdb::SliceTransform {
  public:
   const char* Name() const override { return "borealis.mvcc.none.1"; }
@@ -155,6 +154,7 @@ Status RocksStore::Open(const Options& options) {
   meta_ = handles_[0];
   rows_ = handles_[1];
   verdicts_ = handles_[2];
+  RETURN_IF_ERROR(RemoveIngestFiles());
   RETURN_IF_ERROR(LoadRecords());
   opened_ = db;
   RETURN_IF_ERROR(Identify(options));
@@ -222,55 +222,6 @@ Status RocksStore::LoadRecords() {
   return Map(it->status(), "read records of large transactions");
 }
 
-// Sorted, each row's search in the memtable begins where the last one ended: a third less CPU for a
-// batch of a thousand. The order matters for equal keys of one version only, which keep theirs.
-Status RocksStore::Apply(const ApplyBatch& batch) {
-  RETURN_IF_ERROR(CheckWritable());
-  rocksdb::WriteBatch writes;
-  Bytes key;
-  Bytes value;
-  std::vector<const Mutation*> sorted;
-  sorted.reserve(batch.mutations.size());
-  for (const Mutation& m : batch.mutations) sorted.push_back(&m);
-  std::stable_sort(sorted.begin(), sorted.end(),
-                   [](const Mutation* a, const Mutation* b) { return a->key < b->key; });
-  for (const Mutation* mutation : sorted) {
-    const Mutation& m = *mutation;
-    if (m.key.size() > kKeyBytesMax) return Internal("store: key too long");
-    key.assign(m.key);
-    AppendStamp(&key, m.version, m.record ? kFormLargeTxn : kFormVersion);
-    value.assign(1, static_cast<char>(m.is_delete ? ValueKind::kDelete : ValueKind::kPut));
-    if (m.record) PutU32(&value, m.record.value());
-    value.append(m.value);
-    RETURN_IF_ERROR(Map(writes.Put(rows_, key, value), "store batch"));
-  }
-  for (const EntryVerdicts& v : batch.verdicts) {
-    key.clear();
-    PutU64BE(&key, v.index.value());
-    RETURN_IF_ERROR(Map(writes.Put(verdicts_, key, SliceOf(v.bytes)), "store batch"));
-  }
-  for (const EndedRecord& ended : batch.ended) {
-    key.assign(kRecordPrefix);
-    PutU32BE(&key, ended.record.value());
-    value.clear();
-    PutU64(&value, ended.version.value());
-    RETURN_IF_ERROR(Map(writes.Put(meta_, key, value), "store batch"));
-  }
-  RETURN_IF_ERROR(RemoveDeadDeletes(&writes));
-  const ApplyState state{batch.applied_index, batch.applied_version, batch.horizon,
-                         batch.verdict_hash};
-  RETURN_IF_ERROR(Map(writes.Put(meta_, kStateKey, EncodeState(state)), "store batch"));
-  rocksdb::WriteOptions options;
-  options.disableWAL = true;
-  RETURN_IF_ERROR(Map(db_->Write(options, &writes), "write store"));
-  // Before the version that they commit at can be read.
-  for (const EndedRecord& ended : batch.ended) records_.Add(ended);
-  dead_.OnWritten(sorted);
-  const std::lock_guard lock(mu_);
-  applied_ = state;
-  return Status::Ok();
-}
-
 Status RocksStore::Flush() {
   RETURN_IF_ERROR(CheckWritable());
   const LogIndex index = applied().index;
@@ -300,16 +251,17 @@ Version RocksStore::FlushedHorizon() const {
   std::string value;
   if (!db->Get(read, meta_, kStateKey, &value).ok()) return Version();
   const Result<ApplyState> state = DecodeState(value);
-  return state.ok() ? state->horizon : Version();
+  // An ingested state is on disk a moment before reads are checked against its horizon.
+  return state.ok() ? std::min(state->horizon, applied().horizon) : Version();
 }
 
 // Why a delete that stands alone may go: reads at or above the horizon find no row with it and none
 // without it. No older version can come: it would have to be applied again from the log, but the
 // delete was in a file, so all that is older was flushed with it. A newer one changes nothing. If
 // this removal is lost with an unflushed memtable, the delete is back.
-Status RocksStore::RemoveDeadDeletes(rocksdb::WriteBatch* writes) {
-  constexpr size_t kAtOnce = 256;
-  const std::vector<Bytes> keys = deletes_.Take(kAtOnce);
+Status RocksStore::RemoveDeadDeletes(size_t rows, rocksdb::WriteBatch* writes) {
+  // More than a batch can add, so that removal keeps up however rare batches are.
+  const std::vector<Bytes> keys = deletes_.Take(256 + rows);
   if (keys.empty()) return Status::Ok();
   const auto it = NewPointIterator();
   for (const Bytes& key : keys) {
@@ -361,6 +313,7 @@ Status RocksStore::TrimVerdicts(LogIndex index) {
                       "trim verdicts"));
   rocksdb::WriteOptions write;
   write.disableWAL = true;
+  const std::lock_guard lock(ingest_mu_);
   return Map(db_->DeleteRange(write, verdicts_, first, last), "trim verdicts");
 }
 
@@ -389,6 +342,7 @@ StoreStats RocksStore::stats() const {
   out.block_cache_bytes = cache_->GetUsage();
   out.open_tables_bytes = sum(rocksdb::DB::Properties::kEstimateTableReadersMem);
   out.garbage_versions = garbage_->dropped();
+  out.ingested_bytes = ingested_bytes_;
   return out;
 }
 

@@ -1,5 +1,5 @@
-// The store on RocksDB, for this module alone: rocks_store.cc opens and writes it, rocks_read.cc
-// reads rows, rocks_checkpoint.cc gives its files to snapshots and the scrubber.
+// The store on RocksDB, for this module alone: rocks_store.cc opens it, rocks_write.cc applies
+// batches, rocks_read.cc reads rows, rocks_checkpoint.cc gives its files to snapshots and the scrubber.
 #pragma once
 
 #include <rocksdb/cache.h>
@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <span>
 
 #include "storage-node/mvcc/dead_ranges.h"
 #include "storage-node/mvcc/key_format.h"
@@ -20,6 +21,7 @@
 namespace borealis::mvcc::rocks {
 
 inline constexpr char kStateKey[] = "state";  // u64 index, version, horizon, verdict hash
+inline constexpr char kRecordPrefix[] = "large/";  // then u32 BE record: u64 version
 
 inline ByteView View(const rocksdb::Slice& s) {
   return {s.data(), s.size()};
@@ -92,8 +94,14 @@ class RocksStore final : public Store {
   }
   // As it would be after a crash now; none while the store is being opened.
   Version FlushedHorizon() const;
-  // Adds the removal of deletes that are all that is left of their keys.
-  Status RemoveDeadDeletes(rocksdb::WriteBatch* writes);
+  // Adds the removal of deletes that are all that is left of their keys, to a batch of `rows`.
+  Status RemoveDeadDeletes(size_t rows, rocksdb::WriteBatch* writes);
+  // `sorted` are the batch's rows.
+  Status WriteToMemtables(const ApplyBatch& batch, std::span<const Mutation* const> sorted);
+  Status Ingest(const ApplyBatch& batch, std::span<const Mutation* const> sorted);
+  // Returns false while compactions are behind.
+  bool MayIngest() const;
+  Status RemoveIngestFiles();
   Result<std::optional<Bytes>> GetAt(rocksdb::Iterator* it, ByteView key, Version version) const;
   Status ScanForward(const ScanRequest& request, rocksdb::Iterator* it, DeadRun* dead,
                      ScanPage* page) const;
@@ -156,6 +164,10 @@ class RocksStore final : public Store {
   rocksdb::ColumnFamilyHandle* meta_ = nullptr;
   rocksdb::ColumnFamilyHandle* rows_ = nullptr;
   rocksdb::ColumnFamilyHandle* verdicts_ = nullptr;
+
+  uint64_t ingest_files_ = 0;  // Apply's thread only
+  std::atomic<uint64_t> ingested_bytes_{0};
+  std::mutex ingest_mu_;  // keeps other threads' writes out of the memtables during an ingestion
 
   mutable std::mutex mu_;
   ApplyState applied_;  // guarded by mu_

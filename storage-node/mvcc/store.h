@@ -34,6 +34,8 @@ struct Options {
   bool adopt = false;     // ... unless this is set: then it becomes this cluster's
   size_t block_cache_bytes = 128u << 20;
   size_t write_buffer_bytes = 32u << 20;
+  // A batch with so many bytes of rows bypasses the memtable, and is on disk when Apply returns.
+  size_t ingest_bytes_min = 4u << 20;
   // Where a scan walks over so many deleted keys in a row, those after it leave them out
   // (dead_ranges.h).
   uint64_t dead_keys_min = 256;
@@ -70,7 +72,7 @@ struct EntryVerdicts {
 struct ApplyBatch {
   std::vector<Mutation> mutations;
   std::vector<EndedRecord> ended;
-  std::vector<EntryVerdicts> verdicts;
+  std::vector<EntryVerdicts> verdicts;  // ascending
   LogIndex applied_index;     // of the last entry in the batch; not below the current one
   Version applied_version;    // version counter after it
   Version horizon;            // after it
@@ -117,6 +119,7 @@ struct StoreStats {
   uint64_t estimated_keys = 0;
   uint64_t pending_compaction_bytes = 0;
   uint64_t garbage_versions = 0;  // dropped since the store was opened
+  uint64_t ingested_bytes = 0;    // of rows that bypassed the memtable, since then
   bool write_stopped = false;
 };
 
