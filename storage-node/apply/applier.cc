@@ -9,8 +9,10 @@
 namespace borealis::apply {
 namespace {
 
-// So many batches are applied as they come after a read had to wait for one.
+// So many batches are applied as they come after a read had to wait with at most so many entries
+// gathered: gathering then only adds a wake-up to each read.
 constexpr int kPromptBatches = 256;
+constexpr size_t kPromptQueueMax = 2;
 
 }  // namespace
 
@@ -32,7 +34,7 @@ void Applier::Enqueue(std::shared_ptr<const CertifiedEntry> entry) {
     queued_bytes_ += entry->bytes;
     queue_.push_back(std::move(entry));
     if (options_.post && (std::exchange(posted_, true) || stopping_)) return;
-    if (gathering_ && queued_bytes_ < options_.gather_bytes_max) return;
+    if (gathering_ && !MustWrite()) return;
   }
   if (!options_.post) return wake_.notify_one();
   options_.post([alive = alive_] {
@@ -48,8 +50,9 @@ uint64_t Applier::WhenApplied(Version version, env::Task task) {
       const uint64_t handle = next_handle_++;
       waiters_.emplace(version, std::pair(handle, std::move(task)));
       waiting_versions_.emplace(handle, version);
-      prompt_batches_ = kPromptBatches;
-      if (gathering_) wake_.notify_one();
+      ++wait_count_;
+      if (queue_.size() <= kPromptQueueMax) prompt_batches_ = kPromptBatches;
+      if (gathering_ && MustWrite()) wake_.notify_one();
       return handle;
     }
   }
@@ -98,10 +101,16 @@ size_t Applier::queued_bytes() const {
   return queued_bytes_;
 }
 
+uint64_t Applier::TakeWaitCount() {
+  const std::lock_guard lock(mu_);
+  return std::exchange(wait_count_, 0);
+}
+
 std::vector<std::shared_ptr<const CertifiedEntry>> Applier::TakeSome() {
+  const Version last = applied_.Plus(2 * options_.gather_versions_max);
   std::vector<std::shared_ptr<const CertifiedEntry>> entries;
   size_t bytes = 0;
-  while (!queue_.empty() && (entries.empty() || bytes < options_.batch_bytes_max)) {
+  while (!queue_.empty() && (entries.empty() || (bytes < options_.batch_bytes_max && queue_.front()->version <= last))) {
     bytes += queue_.front()->bytes;
     entries.push_back(std::move(queue_.front()));
     queue_.pop_front();
@@ -128,10 +137,19 @@ void Applier::Gather(std::unique_lock<std::mutex>* lock) {
     return;
   }
   gathering_ = true;
-  wake_.wait_for(*lock, options_.gather_time, [this] {
-    return stopping_ || prompt_batches_ > 0 || queued_bytes_ >= options_.gather_bytes_max;
-  });
+  for (env::Duration waited{0}; waited < options_.gather_time; waited += options_.idle_time) {
+    const size_t before = queue_.size();
+    if (wake_.wait_for(*lock, options_.idle_time, [this] { return MustWrite(); })) break;
+    if (queue_.size() == before && queue_.back()->staged.empty()) break;
+  }
   gathering_ = false;
+}
+
+bool Applier::MustWrite() const {
+  const Version newest = queue_.back()->version;
+  return stopping_ || queued_bytes_ >= options_.gather_bytes_max ||
+         newest >= applied_.Plus(options_.gather_versions_max) ||
+         (!waiters_.empty() && waiters_.begin()->first <= newest);
 }
 
 void Applier::Run() {
@@ -181,6 +199,12 @@ void AddWrites(const wire::RequestView& request, Version version, LargeRecord re
 
 mvcc::ApplyBatch BatchOf(const std::vector<std::shared_ptr<const CertifiedEntry>>& entries) {
   mvcc::ApplyBatch batch;
+  size_t accesses = 0;
+  for (const auto& entry : entries) {
+    for (const AcceptedRequest& accepted : entry->accepted) accesses += accepted.request.access_count();
+    for (const StagedChunk& chunk : entry->staged) accesses += chunk.request.access_count();
+  }
+  batch.mutations.reserve(accesses);
   for (const auto& entry : entries) {
     auto head = entry->appended.begin();
     for (const AcceptedRequest& accepted : entry->accepted) {

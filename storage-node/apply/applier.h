@@ -5,9 +5,9 @@
 // reported by on_applied. Entries that wait together become one batch. A failed write is reported
 // once by `on_error`; nothing is applied after it.
 //
-// Where nobody reads what was just committed, entries are gathered for a moment first: a batch
-// costs as much as ten rows, and most members serve no reads. Whoever waits for a version ends that
-// at once, and entries are then applied as they come for a while.
+// While no read waits, entries are gathered first: the store sorts a batch, and takes a large one
+// as table files (docs/design/reads.md). A read that needs a gathered entry ends that at once. If
+// such reads come so often that little is gathered, entries are applied as they come for a while.
 #pragma once
 
 #include <condition_variable>
@@ -32,8 +32,13 @@ class Applier {
  public:
   struct Options {
     size_t batch_bytes_max = 4u << 20;
-    env::Duration gather_time = std::chrono::milliseconds(10);  // only with a thread
-    size_t gather_bytes_max = 512u << 10;                       // ends it, too
+    // Only an applier with a thread gathers. It stops at the first of these bounds, or when no
+    // entry has come for `idle_time` and no large transaction is arriving.
+    env::Duration gather_time = std::chrono::seconds(1);
+    env::Duration idle_time = std::chrono::milliseconds(25);
+    size_t gather_bytes_max = 512u << 10;
+    // Half of the lag with which a learner may still become a voter (nodes::MayVote).
+    uint64_t gather_versions_max = 2048;
     // Both run on the applier's thread and must not block.
     std::function<void(LogIndex, Version)> on_applied;
     std::function<void(const Status&)> on_error;
@@ -64,12 +69,16 @@ class Applier {
   Status Stop();
 
   size_t queued_bytes() const;
+  // Returns how many tasks had to wait in WhenApplied since the last call.
+  uint64_t TakeWaitCount();
 
  private:
   void Run();
   void RunPosted();
   // Waits for more to come; requires mu_, and entries in the queue.
   void Gather(std::unique_lock<std::mutex>* lock);
+  // Returns whether gathering must end; requires the same.
+  bool MustWrite() const;
   // The next entries to be written together; requires mu_.
   std::vector<std::shared_ptr<const CertifiedEntry>> TakeSome();
   // False when nothing may follow.
@@ -87,6 +96,7 @@ class Applier {
   bool stopping_ = false;                                           // guarded by mu_
   bool gathering_ = false;                                          // guarded by mu_
   int prompt_batches_ = 0;                                          // guarded by mu_; not gathered
+  uint64_t wait_count_ = 0;  // guarded by mu_
   Version applied_;                                                 // guarded by mu_
   uint64_t next_handle_ = 1;                                        // guarded by mu_
   std::multimap<Version, std::pair<uint64_t, env::Task>> waiters_;  // guarded by mu_
