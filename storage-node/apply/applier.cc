@@ -110,7 +110,8 @@ std::vector<std::shared_ptr<const CertifiedEntry>> Applier::TakeSome() {
   const Version last = applied_.Plus(2 * options_.gather_versions_max);
   std::vector<std::shared_ptr<const CertifiedEntry>> entries;
   size_t bytes = 0;
-  while (!queue_.empty() && (entries.empty() || (bytes < options_.batch_bytes_max && queue_.front()->version <= last))) {
+  while (!queue_.empty() && (entries.empty() || (bytes < options_.batch_bytes_max &&
+                                                 queue_.front()->version <= last))) {
     bytes += queue_.front()->bytes;
     entries.push_back(std::move(queue_.front()));
     queue_.pop_front();
@@ -201,7 +202,8 @@ mvcc::ApplyBatch BatchOf(const std::vector<std::shared_ptr<const CertifiedEntry>
   mvcc::ApplyBatch batch;
   size_t accesses = 0;
   for (const auto& entry : entries) {
-    for (const AcceptedRequest& accepted : entry->accepted) accesses += accepted.request.access_count();
+    for (const AcceptedRequest& accepted : entry->accepted)
+      accesses += accepted.request.access_count();
     for (const StagedChunk& chunk : entry->staged) accesses += chunk.request.access_count();
   }
   batch.mutations.reserve(accesses);

@@ -96,7 +96,7 @@ class Applier {
   bool stopping_ = false;                                           // guarded by mu_
   bool gathering_ = false;                                          // guarded by mu_
   int prompt_batches_ = 0;                                          // guarded by mu_; not gathered
-  uint64_t wait_count_ = 0;  // guarded by mu_
+  uint64_t wait_count_ = 0;                                         // guarded by mu_
   Version applied_;                                                 // guarded by mu_
   uint64_t next_handle_ = 1;                                        // guarded by mu_
   std::multimap<Version, std::pair<uint64_t, env::Task>> waiters_;  // guarded by mu_

@@ -452,7 +452,7 @@ TEST(ApplierTest, GathersUntilAReaderWaits) {
   Log log;
   std::atomic<int> batches{0};
   Applier applier(store->get(), {.gather_time = std::chrono::hours(1),
-.idle_time = std::chrono::hours(1),
+                                 .idle_time = std::chrono::hours(1),
                                  .on_applied = [&](LogIndex, Version) { ++batches; },
                                  .on_error = [](const Status& s) { FAIL() << s.ToString(); }});
   const Incarnation w = log.Allocate("w", 1);

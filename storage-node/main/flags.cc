@@ -209,6 +209,11 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       registry.Int(Named("heartbeat-ticks", "Between heartbeats.", "ticks"), 2, 1, 500);
   auto inflight = registry.Int(
       Named("inflight-appends", "Unacknowledged batches to a peer.", "messages"), 1, 1, 1024);
+  auto append_delay = registry.Time(
+      Named("append-delay",
+            "How long a leader holds entries back from the members that a commit does not need. "
+            "0: all get them at once."),
+      milliseconds(5), milliseconds(0), milliseconds(100));
   auto window = registry.Int(
       Named("window-keys", "Certifier's window. A new leader's value is in force.", "keys"),
       1 << 20, 1, int64_t{1} << 32);
@@ -272,6 +277,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   options.election_ticks = static_cast<int>(*election);
   options.heartbeat_ticks = static_cast<int>(*heartbeat);
   options.inflight_appends = static_cast<int>(*inflight);
+  options.append_delay = *append_delay;
   if (*memory != 0 && *memory < 512 << 20) Refuse("--memory-limit must be 0 or at least 512MiB");
   const uint64_t limit =
       *memory != 0 ? static_cast<uint64_t>(*memory) : env::CgroupMemoryLimit().value_or(0);

@@ -23,7 +23,7 @@ namespace rocks {
 namespace {
 
 constexpr uint8_t kStoreFormat = 1;
-constexpr char kFormatKey[] = "format";     // u8 format, 16 bytes cluster id
+constexpr char kFormatKey[] = "format";  // u8 format, 16 bytes cluster id
 
 // The bloom filter's unit is the user key: one probe tells that no version of it is in a file.
 class UserKeyTransform final : public rocksdb::SliceTransform {

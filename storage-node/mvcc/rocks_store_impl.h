@@ -1,5 +1,6 @@
 // The store on RocksDB, for this module alone: rocks_store.cc opens it, rocks_write.cc applies
-// batches, rocks_read.cc reads rows, rocks_checkpoint.cc gives its files to snapshots and the scrubber.
+// batches, rocks_read.cc reads rows, rocks_checkpoint.cc gives its files to snapshots and the
+// scrubber.
 #pragma once
 
 #include <rocksdb/cache.h>
@@ -20,7 +21,7 @@
 
 namespace borealis::mvcc::rocks {
 
-inline constexpr char kStateKey[] = "state";  // u64 index, version, horizon, verdict hash
+inline constexpr char kStateKey[] = "state";       // u64 index, version, horizon, verdict hash
 inline constexpr char kRecordPrefix[] = "large/";  // then u32 BE record: u64 version
 
 inline ByteView View(const rocksdb::Slice& s) {

@@ -73,10 +73,10 @@ struct ApplyBatch {
   std::vector<Mutation> mutations;
   std::vector<EndedRecord> ended;
   std::vector<EntryVerdicts> verdicts;  // ascending
-  LogIndex applied_index;     // of the last entry in the batch; not below the current one
-  Version applied_version;    // version counter after it
-  Version horizon;            // after it
-  uint64_t verdict_hash = 0;  // rolling hash after it
+  LogIndex applied_index;               // of the last entry in the batch; not below the current one
+  Version applied_version;              // version counter after it
+  Version horizon;                      // after it
+  uint64_t verdict_hash = 0;            // rolling hash after it
 };
 
 struct ApplyState {

@@ -1,7 +1,7 @@
 borealis_module(raft DEPS base TEST_DEPS testing TEST_SECONDS 120 OPTIMIZE_TESTS)
 
 # A core with planted bugs of its own, and the simulation that must find each (plants.h).
-set(planted_sources core.cc election.cc membership.cc message_codec.cc quorum.cc raft.cc raft_log.cc
+set(planted_sources core.cc election.cc membership.cc message_codec.cc pacing.cc quorum.cc raft.cc raft_log.cc
     read_index.cc ready.cc replication.cc snapshot.cc types.cc plants_test.cc)
 add_executable(raft_plants_test ${planted_sources})
 borealis_unity(raft_plants_test ${planted_sources})

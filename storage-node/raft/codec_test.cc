@@ -23,6 +23,7 @@ Message FullMessage() {
   m.commit = LogIndex(8);
   m.reject = true;
   m.transfer = true;
+  m.feeds = true;
   m.hint_index = LogIndex(9);
   m.hint_term = Term(10);
   m.read_round = 11;

@@ -377,6 +377,8 @@ RaftStatus Raft::Impl::status() const {
     peer.next = progress.next;
     peer.recent_active = progress.recent_active;
     peer.inflight_messages = static_cast<int>(progress.inflight.size());
+    peer.prompt = progress.prompt;
+    peer.current = IsCurrent(progress);
     s.peers.push_back(peer);
   }
   for (const auto& [id, memory] : memory_) {

@@ -1,9 +1,9 @@
 // The state of a member and the steps on it. Internal: users see raft.h.
 //
 // The parts: core.cc (life, terms, dispatch), election.cc, replication.cc (both sides of it),
-// membership.cc, snapshot.cc, read_index.cc, ready.cc (output). Decisions about *when* a leader
-// sends are all taken in TakeReady: inputs only change state, so everything that came in between
-// two Readies shares messages.
+// pacing.cc, membership.cc, snapshot.cc, read_index.cc, ready.cc (output). Decisions about *when* a
+// leader sends are all taken in TakeReady: inputs only change state, so everything that came in
+// between two Readies shares messages.
 #pragma once
 
 #include <iterator>
@@ -39,6 +39,9 @@ class Raft::Impl {
   void OnUnreachable(MemberId peer);
   void SetStateHash(LogIndex index, uint64_t hash);
   void SetInflightLimit(int messages, size_t bytes);
+  bool HoldsBack() const;
+  void SendHeldBack();
+  void SetFeeding(bool feeding) { feeding_ = feeding; }
   RaftStatus status() const;
 
   Role role() const { return role_; }
@@ -143,6 +146,14 @@ class Raft::Impl {
   void AppendOwn(std::vector<ProposedEntry> entries);
   void ReadFailed(const Status& status, Progress* progress);
 
+  // pacing.cc
+  void ChoosePromptPeers();
+  void RateLateness();
+  void NoteOvertaken(const Progress& by);
+  bool IsDeferred(const Progress& progress) const;
+  bool IsNoticeDeferred(const Progress& progress) const;
+  bool IsCurrent(const Progress& progress) const;
+
   // read_index.cc
   void HandleReadIndex(const Message& message);
   void HandleReadIndexResponse(const Message& message);
@@ -200,6 +211,13 @@ class Raft::Impl {
   std::vector<PendingRead> open_reads_;
   std::deque<ReadRound> closed_reads_;  // rounds rise
   size_t closed_read_count_ = 0;
+
+  // Pacing. The log's end and the commit index are those at the last SendHeldBack.
+  bool feeding_ = false;
+  bool pacing_ = false;
+  LogIndex released_;
+  LogIndex released_commit_;
+  LogIndex released_before_;  // released_ of the call before
 
   // Output since the last Ready.
   std::vector<Message> messages_;

@@ -201,6 +201,7 @@ Status Raft::Impl::TransferLeadership(MemberId target) {
   }
   transfer_target_ = target;
   transfer_elapsed_ = 0;
+  if (pacing_) send_wanted_ = true;  // for what is held back from the target
   MaybeSendTimeoutNow(target);
   return Status::Ok();
 }

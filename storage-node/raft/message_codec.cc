@@ -10,6 +10,7 @@ constexpr uint8_t kMessageVersion = 1;
 constexpr uint8_t kConfigVersion = 2;
 constexpr uint8_t kFlagReject = 1;
 constexpr uint8_t kFlagTransfer = 2;
+constexpr uint8_t kFlagFeeds = 4;
 constexpr size_t kEntryHeadBytes = 16;
 constexpr size_t kFixedBytes = 4 + 16 * 8 + 4;
 
@@ -109,7 +110,8 @@ void EncodeMessageHead(const Message& message, Bytes* head) {
   head->reserve(head->size() + kFixedBytes + message.entries.size() * kEntryHeadBytes);
   PutU8(head, kMessageVersion);
   PutU8(head, static_cast<uint8_t>(message.type));
-  PutU8(head, (message.reject ? kFlagReject : 0) | (message.transfer ? kFlagTransfer : 0));
+  PutU8(head, (message.reject ? kFlagReject : 0) | (message.transfer ? kFlagTransfer : 0) |
+                  (message.feeds ? kFlagFeeds : 0));
   PutU8(head, 0);
   VisitFields(message, FieldWriter{head});
   PutU32(head, static_cast<uint32_t>(message.entries.size()));
@@ -125,6 +127,9 @@ void EncodeMessageHead(const Message& message, Bytes* head) {
 }
 
 void EncodeMessage(const Message& message, Bytes* out) {
+  size_t bytes = kFixedBytes;
+  for (const Entry& entry : message.entries) bytes += kEntryHeadBytes + entry.payload.size();
+  out->reserve(out->size() + bytes);
   EncodeMessageHead(message, out);
   for (const Entry& entry : message.entries) out->append(entry.payload.view());
 }
@@ -144,11 +149,12 @@ Result<Message> DecodeMessage(std::shared_ptr<const void> owner, ByteView bytes)
   if (MessageTypeName(m.type) == "Unknown") {
     return Unsupported("raft message type " + std::to_string(type));
   }
-  if (flags > (kFlagReject | kFlagTransfer) || reserved != 0) {
+  if (flags > (kFlagReject | kFlagTransfer | kFlagFeeds) || reserved != 0) {
     return Corruption("reserved bits of a raft message");
   }
   m.reject = (flags & kFlagReject) != 0;
   m.transfer = (flags & kFlagTransfer) != 0;
+  m.feeds = (flags & kFlagFeeds) != 0;
   VisitFields(m, FieldReader{&in});
   RETURN_IF_ERROR(TakeEntries(owner, &in, &m));
   if (!in.done()) return Corruption("bytes after a raft message");

@@ -26,6 +26,13 @@ struct Progress {
   bool heartbeat_wanted = false;  // a tick asks for one
   bool append_wanted = false;     // an (empty) append is to be sent to find out what arrived
 
+  // pacing.cc
+  bool prompt = true;      // gets appends at once
+  bool feeds = false;      // has readers that wait for its commit index
+  bool overtaken = false;  // by a deferred peer, since the last release
+  bool late = false;
+  int lateness = 0;
+
   struct Inflight {
     LogIndex last;
     size_t bytes;

@@ -85,6 +85,15 @@ void Raft::SetStateHash(LogIndex index, uint64_t hash) {
 void Raft::SetInflightLimit(int messages, size_t bytes) {
   impl_->SetInflightLimit(messages, bytes);
 }
+bool Raft::HoldsBack() const {
+  return impl_->HoldsBack();
+}
+void Raft::SendHeldBack() {
+  impl_->SendHeldBack();
+}
+void Raft::SetFeeding(bool feeding) {
+  impl_->SetFeeding(feeding);
+}
 Role Raft::role() const {
   return impl_->role();
 }

@@ -83,6 +83,10 @@ struct Options {
   size_t pending_reads_max = 65536;          // ReadIndex is refused beyond
   LogIndex peer_memory_step{4096};           // remembered progress is persisted in such steps
 
+  // Whether a leader sends appends at once only to the peers that a commit needs. The owner then
+  // calls SendHeldBack for the others.
+  bool hold_back = false;
+
   // A learner is caught up, and may be promoted, when at most so many committed entries are not
   // known to be on its disk.
   uint64_t promote_lag_max = 1024;
@@ -176,6 +180,8 @@ struct PeerStatus {
   LogIndex next;
   bool recent_active = false;
   int inflight_messages = 0;
+  bool prompt = true;    // gets appends at once
+  bool current = false;  // has all that is committed, but for what was held back from it
 };
 
 struct RaftStatus {
@@ -299,6 +305,15 @@ class Raft {
   void SetStateHash(LogIndex index, uint64_t hash);
   // More in flight pays only when the round trip is longer than a sync; takes effect at once.
   void SetInflightLimit(int messages, size_t bytes);
+
+  // Returns whether a leader holds entries or its commit index back from some peer. The owner then
+  // calls SendHeldBack within a few milliseconds, which is also how long a commit waits for a
+  // prompt peer that fails.
+  bool HoldsBack() const;
+  void SendHeldBack();
+  // Sets whether readers wait for what this member commits. Its messages tell the leader, which
+  // then holds nothing back from it.
+  void SetFeeding(bool feeding);
 
   Role role() const;
   Term term() const;

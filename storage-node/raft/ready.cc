@@ -56,6 +56,7 @@ bool Raft::Impl::HasLeavingTo(MemberId peer) const {
 // Stamped as late as can be: what leaves now left after every read that is open or closed by now.
 void Raft::Impl::Stamp(Message* m, LogIndex durable) const {
   m->boot_number = options_.boot_number;
+  m->feeds = feeding_;
   m->durable_index = durable;
   m->committed_durable = std::min(commit_, durable);
   m->state_hash_index = state_hash_index_;

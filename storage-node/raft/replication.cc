@@ -47,6 +47,7 @@ Status Raft::Impl::HandleAppendResponse(const Message& m) {
   if (it == progress_.end()) return Status::Ok();  // of a member that left
   Progress& progress = it->second;
   progress.Heard();
+  progress.feeds = m.feeds;
   progress.acked_round = std::max(progress.acked_round, std::min(m.read_round, read_round_));
   send_wanted_ = true;
   ConfirmReads();
@@ -59,6 +60,7 @@ Status Raft::Impl::HandleAppendResponse(const Message& m) {
   }
   if (m.index > log_.last()) return Corruption("an acknowledgement beyond the leader's log");
   if (progress.Acknowledge(m.index, m.boot_number)) {
+    NoteOvertaken(progress);
     MaybeCommit();
     MaybeSendTimeoutNow(m.from);
   }
@@ -70,6 +72,7 @@ void Raft::Impl::HandleHeartbeatResponse(const Message& m) {
   if (it == progress_.end()) return;
   Progress& progress = it->second;
   progress.Heard();
+  progress.feeds = m.feeds;
   progress.acked_round = std::max(progress.acked_round, std::min(m.read_round, read_round_));
   // The peer is there, but what was sent to it may be lost: ask again where it stands. An append
   // whose predecessor is missing is refused, which starts the search for where the logs meet.
@@ -111,6 +114,7 @@ void Raft::Impl::AdvanceCommit(LogIndex commit) {
 // --- Leader: sending, all of it from TakeReady ---
 
 void Raft::Impl::SendAppends() {
+  ChoosePromptPeers();
   for (auto& [id, progress] : progress_) {
     const bool was_short = progress.state == PeerState::kNeedsSnapshot;
     SendAppendsTo(id, &progress);
@@ -130,7 +134,7 @@ void Raft::Impl::SendAppendsTo(MemberId peer, Progress* progress) {
     return;
   }
   bool sent = false;
-  while (progress->next <= log_.last() &&
+  while (progress->next <= log_.last() && !IsDeferred(*progress) &&
          !progress->WindowFull(options_.inflight_messages_max, options_.inflight_bytes_max)) {
     if (!SendOneAppend(peer, progress)) return;
     sent = true;
@@ -202,11 +206,11 @@ void Raft::Impl::SendPosition(MessageType type, MemberId peer, Progress* progres
 }
 
 // The commit index moved on and no append is about to carry it: followers that hold those entries
-// are told at once, as their readers and streams wait for it.
+// are told, at once if their readers and streams wait for it.
 void Raft::Impl::SendCommits() {
   for (auto& [id, progress] : progress_) {
     if (progress.state != PeerState::kReplicate || progress.sent_commit >= commit_ ||
-        progress.next <= commit_ || HasLeavingTo(id)) {
+        progress.next <= commit_ || IsNoticeDeferred(progress) || HasLeavingTo(id)) {
       continue;
     }
     SendPosition(MessageType::kCommit, id, &progress);

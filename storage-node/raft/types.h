@@ -166,6 +166,7 @@ struct Message {
   LogIndex commit;  // kAppend, kHeartbeat, kCommit: the leader's commit index
   bool reject = false;
   bool transfer = false;  // kVote: by order of the leader, so leases do not hold it up
+  bool feeds = false;     // the sender has readers: see Raft::SetFeeding
   // kAppendResponse with `reject`: where the follower's log may agree (fast backtracking).
   LogIndex hint_index;
   Term hint_term;

@@ -20,7 +20,6 @@ constexpr size_t kInlineSyncBytesMax = 64u << 10;
 constexpr size_t kFollowerInlineBytesMax = 4u << 20;
 // What a socket may hold of a large frame (4 MiB) takes so long over a link of 2 MB/s.
 constexpr env::Duration kKernelDrains = std::chrono::seconds(2);
-constexpr env::Duration kNoticeDelay = std::chrono::microseconds(200);
 
 // No commit is made during a hand-over. One to a member that is away or far behind is given up only
 // after a timeout; one to a member that reaches no majority ends this term and begins no other.
@@ -112,6 +111,7 @@ void Replica::Tick() {
     }
   }
   if (!switch_to_) raft_->Tick();
+  TickReaders();
   TickHandOver();
   TickGroup();
   lock_watches_.Expire(env_.loop->clock().Monotonic());
@@ -136,6 +136,7 @@ void Replica::Pump() {
   if (switch_to_) return TrySwitch();
   ProposeQueued();
   while (raft_->HasReady()) OnReady(raft_->TakeReady());
+  ScheduleHeldBack();
   handing_to_ = raft_->transfer_target();
   AnswerReads();
 #if !BOREALIS_PLANT_ACK_BEFORE_QUORUM
@@ -257,24 +258,6 @@ void Replica::TickHandOver() {
   if (handed_over_ticks_ == 0 || --handed_over_ticks_ > 0) return;
   proposals_.FailAppended(leader());
   proposals_.FailQueued(leader());
-}
-
-// That something is committed is news for the peers' readers and streams. It is a third of all
-// messages when commits come one after the other, and each wakes a process at the very moment when
-// the client has its verdict and sends the next commit. So it waits a moment for that one's append,
-// which says the same, as does a heartbeat, which a strong read sends at once. A notice that is
-// lost or late does no harm: it only repeats the commit index.
-void Replica::HoldNotice(raft::Message message) {
-  const MemberId to = message.to;
-  notices_.insert_or_assign(to, std::move(message));
-  if (std::exchange(notices_due_, true)) return;
-  env_.loop->RunAfter(kNoticeDelay, [alive = alive_] {
-    Replica* self = *alive;
-    if (self == nullptr) return;
-    self->notices_due_ = false;
-    const auto notices = std::exchange(self->notices_, {});
-    for (const auto& [peer, notice] : notices) self->Send(notice);
-  });
 }
 
 void Replica::Send(const raft::Message& message) {

@@ -69,6 +69,8 @@ struct Options {
   int election_ticks = 8;  // timeouts are drawn from [n, 2n) ticks
   int heartbeat_ticks = 2;
   int inflight_appends = 1;  // batches a hop; more pays when the round trip is longer than the sync
+  // How long a leader holds entries back from the peers that a commit does not need. 0: not at all.
+  env::Duration append_delay = std::chrono::milliseconds(5);
   size_t entry_bytes_max = 1u << 20;  // of one Commit entry, unless a single call is larger
   // The certifier's window. What is in force is in the log, for all members alike: a leader that
   // is configured differently proposes its own.
@@ -238,6 +240,12 @@ class Replica {
     sink_ = std::move(sink);
   }
 
+  // Sets whether a writer follows the applied stream here, so that the leader must not hold
+  // anything back from this member.
+  void SetFeedsStream(bool feeds);
+  // Sends the commit notices that are waiting for an append, for a reader that needs them now.
+  void SendNotices();
+
   // Called when this member has jumped to that version by a snapshot: what lies between was not
   // seen here. On the loop's thread.
   void SetResetSink(std::function<void(Version)> sink) { reset_sink_ = std::move(sink); }
@@ -309,7 +317,11 @@ class Replica {
   bool InContact(MemberId peer) const;
   void TickHandOver();
   void Send(const raft::Message& message);
+  // replica_pacing.cc
   void HoldNotice(raft::Message message);
+  void ScheduleHeldBack();
+  void TickReaders();
+  // end of replica_pacing.cc
   void Persist(raft::PersistRequest request);
   void PersistDeferred();
   void PersistInline(raft::PersistRequest request);
@@ -401,6 +413,9 @@ class Replica {
   std::deque<raft::PersistRequest> deferred_;
   std::map<MemberId, raft::Message> notices_;  // kCommit, held back
   bool notices_due_ = false;
+  bool held_back_due_ = false;
+  bool feeds_stream_ = false;
+  int reader_ticks_ = 0;  // for so many more, this member counts as one with readers
   uint64_t durable_sequence_ = 0;
   int threaded_ = 0;      // writes that the log has taken, and not reported here
   uint64_t sync_us_ = 0;  // smoothed time of an inline sync

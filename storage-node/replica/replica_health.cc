@@ -40,9 +40,7 @@ void Replica::TickHealth() {
   if (!is_leader() || !own_term_certified_ || changing) return health_.ResetPatience();
   std::vector<MemberId> ready;
   for (const raft::PeerStatus& peer : status.peers) {
-    // It has all that is committed: what it lacks is on its way.
-    const bool close = peer.state == raft::PeerState::kReplicate && peer.match >= status.commit;
-    if (peer.voter && close && InContact(peer.id)) ready.push_back(peer.id);
+    if (peer.voter && peer.current && InContact(peer.id)) ready.push_back(peer.id);
   }
   const bool busy = proposals_.outstanding_bytes() > kBusyBytes;
   if (const MemberId next = health_.Successor(voters, ready, busy, now)) {

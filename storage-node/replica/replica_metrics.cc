@@ -59,6 +59,8 @@ void Replica::RegisterMetrics() {
            [this] { return static_cast<double>(store_->applied().version.value()); });
   callback("borealis_storage_apply_queue_bytes", "Certified and not yet applied.",
            [this] { return static_cast<double>(applier_->queued_bytes()); });
+  callback("borealis_storage_ingested_bytes", "Rows that were written as table files directly.",
+           [this] { return static_cast<double>(store_->stats().ingested_bytes); });
   callback("borealis_storage_propose_queue_bytes", "Commits that wait for room in the log.",
            [this] { return static_cast<double>(proposals_.queued_bytes()); });
   callback("borealis_storage_propose_queue_batches", "The same in batches and other calls.",

@@ -5,6 +5,15 @@
 #include "storage-node/replica/snapshot_install.h"
 
 namespace borealis::replica {
+namespace {
+
+// Returns how many bytes of entries are gathered for one batch. The log cannot be trimmed past
+// them.
+size_t GatherBytes(const Options& options) {
+  return std::min<uint64_t>(options.write_buffer_bytes / 2, options.log_bytes_max / 32);
+}
+
+}  // namespace
 
 log::Options LogOptions(const Options& options) {
   log::Options log;
@@ -41,6 +50,9 @@ Status Replica::OpenAll() {
   core.peer_memory = recovered.peer_memory;
   core.inflight_messages_max = options_.inflight_appends;
   core.append_bytes_max = options_.append_bytes_max;
+  core.hold_back = options_.append_delay.count() > 0;
+  // One batch is gathered while the one before is written.
+  core.apply_bytes_max = std::max(core.apply_bytes_max, 2 * GatherBytes(options_));
   core.memory_bytes_max = std::min<size_t>(core.memory_bytes_max, options_.log_bytes_max / 8);
   ASSIGN_OR_RETURN(raft_, raft::Raft::Create(std::move(core), log_.get()));
   OnConfig(raft_->status().config);
@@ -58,6 +70,8 @@ Status Replica::OpenAll() {
       self->SchedulePump();
     });
   };
+  applier.gather_bytes_max = std::max(applier.gather_bytes_max, GatherBytes(options_));
+  applier.batch_bytes_max = std::max(applier.batch_bytes_max, applier.gather_bytes_max);
   applier.on_error = env_.on_fatal;
   applier.post = env_.post_apply;
   applier_ = std::make_unique<apply::Applier>(store_.get(), std::move(applier));
@@ -90,6 +104,7 @@ mvcc::Options Replica::StoreOptions() const {
   // Members apply the same rows. With equal memtables all would flush at once and commits would
   // feel it; one at a time is hidden by the majority. So they are smaller by up to 7/24.
   store.write_buffer_bytes = options_.write_buffer_bytes / 24 * (24 - options_.id.value() % 8);
+  store.ingest_bytes_min = std::max<size_t>(GatherBytes(options_) / 4, 1u << 20);
   store.on_background_error = [this](const Status& why) {
     if (why.code() == Code::kCorruption) return OnStoreDamaged(why);
     env_.on_fatal(why);

@@ -126,7 +126,8 @@ env::Duration SnapshotSource::Throttle(uint64_t bytes) {
 }
 
 bool SnapshotSource::IsCommitting() {
-  constexpr env::Duration kBusyFor = std::chrono::milliseconds(200);
+  // Longer than the applier gathers entries.
+  constexpr env::Duration kBusyFor = std::chrono::milliseconds(1200);
   const Version version = options_.store->applied().version;
   if (std::exchange(seen_version_, version) != version) busy_until_ = Now() + kBusyFor;
   return Now() < busy_until_;

@@ -123,6 +123,7 @@ Service::Service(env::Loop& loop, replica::Replica& replica, env::WorkerPool& re
       alive_(std::make_shared<Service*>(this)) {
   replica_.SetSink([this](const std::shared_ptr<const apply::CertifiedEntry>& entry) {
     hub_.OnEntry(entry);
+    replica_.SetFeedsStream(hub_.feeds());
     sequences_.EnterTerm(replica_.leading_term());
     for (const auto& accepted : entry->accepted) {
       sequences_.OnAccepted(accepted.version, accepted.request);

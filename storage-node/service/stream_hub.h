@@ -7,6 +7,7 @@
 // memory and delay nobody. Loop thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -47,6 +48,12 @@ class StreamHub {
   void Remove(SubscriptionId id);
 
   size_t subscribers() const { return subscribers_.size(); }
+  // Returns whether a subscriber wants entries. One that has moved on asks for none.
+  bool feeds() const {
+    return std::ranges::any_of(subscribers_, [](const auto& subscriber) {
+      return subscriber.second.after != Version(UINT64_MAX);
+    });
+  }
   size_t ring_bytes() const { return ring_bytes_; }
 
  private:
