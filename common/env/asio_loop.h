@@ -7,16 +7,25 @@
 #include <atomic>
 #include <deque>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
+#include "common/env/group_member.h"
 #include "common/env/loop.h"
 #include "common/env/thread.h"
 
 namespace borealis::env {
+
+inline constexpr int kPostedRoundsPerTurn = 8;
+inline constexpr int kTurnEndRoundsPerTurn = 4;
+
+// Runs the tasks that are queued now, not those which they add.
+void RunRound(std::deque<Task>& queue);
 
 struct AsioLoop::Impl {
   enum class State : uint8_t { kIdle, kRunning, kStopped };
@@ -25,10 +34,27 @@ struct AsioLoop::Impl {
 
   void Run();
   bool RunTurn();
-  void TakeRemote();
+  void TakeRemote(std::deque<Task>& queue);
   void ArmTimer();
   void RunDueTimers();
+  void RequestStop();
+  void Join();
   void DropTasks();
+
+  // Wraps a completion handler. Every one that is given to Asio needs this: in a group Asio runs
+  // without the lock, so the handler is kept for the next turn.
+  template <typename F>
+  auto Handler(F handler) {
+    return [this, handler = std::move(handler)](auto... results) mutable -> void {
+      if (member == nullptr) {
+        handler(std::move(results)...);
+        return;
+      }
+      member->Defer([handler = std::move(handler), ... results = std::move(results)]() mutable {
+        handler(std::move(results)...);
+      });
+    };
+  }
 
   const std::string name;
   const std::thread::id made_by = std::this_thread::get_id();
@@ -36,8 +62,10 @@ struct AsioLoop::Impl {
   asio::executor_work_guard<asio::io_context::executor_type> work{io.get_executor()};
   Thread thread;
   std::atomic<State> state{State::kIdle};
+  std::unique_ptr<GroupMember> member;  // null unless it is in a group; constant once started
 
-  // Loop thread only (or made_by while idle, any once stopped).
+  // Loop thread only (or made_by while idle, any once stopped). In a group the lock guards the
+  // timers, and the two queues stay empty.
   std::deque<Task> posted;
   std::deque<Task> turn_end;
   std::map<std::pair<MonotonicTime, uint64_t>, Task> timers;  // by deadline, then creation

@@ -11,6 +11,7 @@
 
 #include "common/base/check.h"
 #include "common/env/asio_loop.h"
+#include "common/env/loop_lock.h"
 
 namespace borealis::env {
 namespace {
@@ -48,6 +49,19 @@ void SetSocketOptions(int fd, Duration peer_timeout) {
   set(IPPROTO_TCP, TCP_KEEPINTVL, kKeepAliveIntervalSeconds);
   set(IPPROTO_TCP, TCP_KEEPCNT, kKeepAliveProbes);
   if (peer_timeout > Duration(0)) SetUserTimeout(fd, peer_timeout);
+}
+
+size_t BytesOfParts(std::span<const iovec> parts) {
+  size_t bytes = 0;
+  for (const iovec& part : parts) bytes += part.iov_len;
+  return bytes;
+}
+
+ssize_t SendParts(int fd, std::span<iovec> parts) {
+  msghdr message{};
+  message.msg_iov = parts.data();
+  message.msg_iovlen = parts.size();
+  return sendmsg(fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 class AsioStream : public Stream {
@@ -140,9 +154,9 @@ void AsioStreamCore::Read(char* out, size_t n, UniqueFunction<void(Result<size_t
   reading_ = true;
   read_done_ = std::move(done);
   socket_.async_read_some(asio::buffer(out, n),
-                          [self = shared_from_this()](const asio::error_code& error, size_t got) {
+                          loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error, size_t got) {
                             self->FinishRead(error, got);
-                          });
+                          }));
 }
 
 void AsioStreamCore::FinishRead(const asio::error_code& error, size_t n) {
@@ -159,7 +173,7 @@ void AsioStreamCore::FinishRead(const asio::error_code& error, size_t n) {
   done(status);
 }
 
-// The reactor only fills the buffer on this thread, inside the loop's poll: after cancel() it
+// The reactor fills the buffer under a lock that cancel() takes too: after cancel() it
 // either has the bytes already, and then tells them, or never will. cancel() also ends the wait for
 // writability; its handler starts that anew.
 void AsioStreamCore::CancelRead() {
@@ -178,31 +192,71 @@ void AsioStreamCore::Write(Bytes data) {
   BOREALIS_CHECK(loop_.InLoopThread());
   if (state_ != State::kOpen) return;
   Enqueue(std::move(data));
-  if (!waiting_writable_) Flush();
+  StartSending();
 }
 
 void AsioStreamCore::WriteMany(std::vector<Bytes> parts) {
   BOREALIS_CHECK(loop_.InLoopThread());
   if (state_ != State::kOpen) return;
   for (Bytes& part : parts) Enqueue(std::move(part));
-  if (!waiting_writable_) Flush();
+  StartSending();
+}
+
+void AsioStreamCore::StartSending() {
+  if (waiting_writable_ || send_deferred_) return;
+  if (!InLoopGroup()) return Flush();
+  send_deferred_ = true;
+  GroupMember::Current()->SendLater(shared_from_this());
+}
+
+std::span<iovec> AsioStreamCore::Gather(std::span<iovec> parts) {
+  size_t count = 0;
+  size_t skip = head_sent_;
+  for (auto it = queue_.begin(); it != queue_.end() && count < parts.size(); ++it) {
+    parts[count++] = {it->data() + skip, it->size() - skip};
+    skip = 0;
+  }
+  return parts.first(count);
+}
+
+void AsioStreamCore::PrepareSend() {
+  outgoing_.parts.resize(std::min(queue_.size(), kPartsPerCall));
+  Gather(outgoing_.parts);
+}
+
+void AsioStreamCore::Transmit() {
+  const std::lock_guard lock(outgoing_.mu);
+  if (outgoing_.parts.empty()) return;
+  const ssize_t sent = SendParts(socket_.native_handle(), outgoing_.parts);
+  outgoing_.sent = static_cast<size_t>(std::max<ssize_t>(sent, 0));
+}
+
+bool AsioStreamCore::EndDeferredSend() {
+  const std::lock_guard lock(outgoing_.mu);
+  const bool complete = outgoing_.sent == BytesOfParts(outgoing_.parts);
+  outgoing_.parts.clear();
+  Consume(std::exchange(outgoing_.sent, 0));
+  return complete;
+}
+
+// After a short send or an error, Flush() finds out which it was.
+void AsioStreamCore::FinishSend() {
+  send_deferred_ = false;
+  if (state_ == State::kClosed) return;
+  if (!EndDeferredSend()) {
+    Flush();
+  } else if (pending_ > 0) {
+    StartSending();
+  }
+  Linger();
 }
 
 void AsioStreamCore::Flush() {
   while (pending_ > 0) {
-    iovec parts[kPartsPerCall];
-    size_t count = 0;
-    size_t total = 0;
-    size_t skip = head_sent_;
-    for (auto it = queue_.begin(); it != queue_.end() && count < kPartsPerCall; ++it) {
-      parts[count++] = {it->data() + skip, it->size() - skip};
-      total += it->size() - skip;
-      skip = 0;
-    }
-    msghdr message{};
-    message.msg_iov = parts;
-    message.msg_iovlen = count;
-    ssize_t sent = sendmsg(socket_.native_handle(), &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+    iovec buffer[kPartsPerCall];
+    const std::span<iovec> parts = Gather(buffer);
+    const size_t total = BytesOfParts(parts);
+    const ssize_t sent = SendParts(socket_.native_handle(), parts);
     if (sent < 0 && errno == EINTR) continue;
     if (sent < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return WaitWritable();
     if (sent < 0) {
@@ -217,12 +271,12 @@ void AsioStreamCore::Flush() {
 void AsioStreamCore::WaitWritable() {
   waiting_writable_ = true;
   socket_.async_wait(asio::ip::tcp::socket::wait_write,
-                     [self = shared_from_this()](const asio::error_code& error) {
+                     loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error) {
                        self->waiting_writable_ = false;
                        if (self->state_ == State::kClosed) return;
                        self->Flush();
                        if (self->state_ == State::kLingering) self->Linger();
-                     });
+                     }));
   CheckPendingWaiter();
 }
 
@@ -270,12 +324,17 @@ void AsioStreamCore::Close(bool silent) {
   }
   on_close_ = nullptr;
   if (state_ == State::kLingering && silent) return;  // goes on alone, for its bounded time
+  if (send_deferred_ && state_ != State::kClosed) {
+    EndDeferredSend();
+    Flush();
+  }
   Shut(Cancelled("stream closed"));
 }
 
 void AsioStreamCore::Shut(const Status& why) {
   if (state_ == State::kClosed) return;
   state_ = State::kClosed;
+  if (send_deferred_) EndDeferredSend();
   if (linger_timer_ != TimerId::kNone) loop_.Cancel(linger_timer_);
   if (silence_timer_ != TimerId::kNone) loop_.Cancel(silence_timer_);
   if (read_done_) {
@@ -317,13 +376,13 @@ void AsioStreamCore::Linger() {
   socket_.shutdown(asio::ip::tcp::socket::shutdown_send, error);
   reading_ = true;
   socket_.async_read_some(asio::buffer(discard_),
-                          [self = shared_from_this()](const asio::error_code& e, size_t) {
+                          loop_.impl().Handler([self = shared_from_this()](const asio::error_code& e, size_t) {
                             self->reading_ = false;
                             if (e && self->state_ == State::kLingering) {
                               return self->Shut(Cancelled("stream closed"));
                             }
                             self->Linger();
-                          });
+                          }));
 }
 
 std::unique_ptr<Stream> MakeAsioStream(AsioLoop& loop, asio::ip::tcp::socket socket,

@@ -4,19 +4,26 @@
 // straight to sendmsg(2) from the loop's thread; only when the socket is full does the reactor wait
 // for it. The core is shared by the Stream and the handlers that are under way, so that it outlives
 // both a destroyed Stream (CloseAfterFlush) and a late handler.
+//
+// In a LoopGroup the first attempt to send is deferred, and made without the group's lock.
 #pragma once
+
+#include <sys/uio.h>
 
 #include <asio/ip/tcp.hpp>
 #include <deque>
 #include <memory>
+#include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "common/env/group_member.h"
 #include "common/env/net.h"
 
 namespace borealis::env {
 
-class AsioStreamCore : public std::enable_shared_from_this<AsioStreamCore> {
+class AsioStreamCore final : public DeferredSend, public std::enable_shared_from_this<AsioStreamCore> {
  public:
   AsioStreamCore(AsioLoop& loop, asio::ip::tcp::socket socket, Duration peer_timeout);
 
@@ -42,7 +49,15 @@ class AsioStreamCore : public std::enable_shared_from_this<AsioStreamCore> {
   enum class State : uint8_t { kOpen, kLingering, kClosed };
 
   void Enqueue(Bytes data);
+  void StartSending();
+  // Describes the start of the queue in `parts`, and returns those that it has used.
+  std::span<iovec> Gather(std::span<iovec> parts);
   void Flush();
+  void PrepareSend() override;
+  void Transmit() override;
+  void FinishSend() override;
+  // Waits for a Transmit() that runs, or forestalls it. Returns whether it sent all that it had.
+  bool EndDeferredSend();
   void WaitWritable();
   void Consume(size_t bytes);
   void CheckPendingWaiter();
@@ -65,6 +80,15 @@ class AsioStreamCore : public std::enable_shared_from_this<AsioStreamCore> {
   bool waiting_writable_ = false;
   size_t pending_limit_ = 0;
   UniqueFunction<void(Status)> pending_done_;
+
+  // From StartSending() to FinishSend(). Meanwhile the queue only grows, which moves no buffer.
+  bool send_deferred_ = false;
+  // Transmit() uses the socket and the queue's buffers only while `parts` is not empty.
+  struct Outgoing {
+    std::mutex mu;
+    std::vector<iovec> parts;
+    size_t sent = 0;
+  } outgoing_;
 
   bool reading_ = false;  // an asynchronous read is under way
   UniqueFunction<void(Result<size_t>)> read_done_;

@@ -10,6 +10,8 @@
 
 #include "common/base/check.h"
 #include "common/env/fiber_stack.h"
+#include "common/env/loop_lock.h"
+#include "common/env/time_slice.h"
 
 namespace borealis::env {
 
@@ -41,7 +43,7 @@ class Fiber : public std::enable_shared_from_this<Fiber> {
     PostResume();
   }
   void PostResume() {
-    loop.Post([this] { Resume(); });
+    loop.PostPinned([this] { Resume(); });
   }
   // On the loop's stack: runs the fiber until it blocks or ends.
   void Resume();
@@ -91,6 +93,7 @@ void FiberEvent::Waiter::Wake(WakeReason why) {
 void Fiber::Resume() {
   BOREALIS_CHECK(current_fiber == nullptr);
   current_fiber = this;
+  time_slice_began.reset();
   loop_side.PrepareCurrent();
   loop_side.SwitchTo(own_side, /*final=*/false);
   current_fiber = nullptr;
@@ -112,6 +115,7 @@ void Fiber::Entry(void* self) {
 void Fiber::RunBody() {
   try {
     body();
+    BOREALIS_CHECK(!LoopLockReleased());
     body = nullptr;
   } catch (const std::exception& e) {
     std::fprintf(stderr, "exception left fiber %s: %s\n", name.c_str(), e.what());
@@ -159,6 +163,7 @@ FiberHandle CurrentFiber() {
   return FiberHandle(Current().shared_from_this());
 }
 bool FiberCancelled() {
+  HoldLoopLock();
   return Current().cancel_requested();
 }
 
@@ -196,7 +201,8 @@ void FiberEvent::WaitUncancellable() {
 
 Status FiberEvent::Block(std::optional<Duration> timeout, bool cancellable) {
   Fiber& fiber = Current();
-  BOREALIS_CHECK(&fiber.loop == &loop_);
+  HoldLoopLock();
+  BOREALIS_CHECK(&fiber.loop == &loop_ || (InLoopGroup() && loop_.InLoopThread()));
   cancellable = cancellable && fiber.shields == 0;
   if (cancellable && fiber.cancelled) return Cancelled("fiber cancelled");
   if (std::exchange(pass_, false)) return Status::Ok();
@@ -205,7 +211,7 @@ Status FiberEvent::Block(std::optional<Duration> timeout, bool cancellable) {
   Waiter waiter(&fiber, this);
   waiter.position = waiters_.insert(waiters_.end(), &waiter);
   if (timeout) {
-    waiter.timer = loop_.RunAfter(*timeout, [&waiter] { waiter.Wake(WakeReason::kTimeout); });
+    waiter.timer = fiber.loop.RunAfter(*timeout, [&waiter] { waiter.Wake(WakeReason::kTimeout); });
   }
   if (cancellable) fiber.cancellable_wait = &waiter;
   fiber.Suspend();
@@ -254,10 +260,10 @@ FiberGroup::~FiberGroup() {
   BOREALIS_CHECK(fibers_.empty());
 }
 
-FiberHandle FiberGroup::Spawn(std::string name, Task body, FiberOptions options) {
+FiberHandle FiberGroup::SpawnOn(Loop& loop, std::string name, Task body, FiberOptions options) {
   auto it = fibers_.emplace(fibers_.end());
   *it = env::Spawn(
-      loop_, std::move(name),
+      loop, std::move(name),
       [this, it, body = std::move(body)]() mutable {
         body();
         body = nullptr;  // what it owns may refer to the group's owner

@@ -3,7 +3,8 @@
 //
 // Rules:
 // - A fiber belongs to its loop and only ever runs on its thread, so data shared by fibers of one
-//   loop needs no lock; it can change at every blocking call, and only there.
+//   loop needs no lock; it can change at every blocking call, and only there. The same holds for
+//   data shared by the loops of a LoopGroup, and what is here works across them.
 // - Everything here is loop thread only, except where it says "any thread". What blocks (Wait,
 //   Get, Lock, Sleep, Join, ...) may be called inside a fiber only.
 // - Cancel() asks a fiber to end: its current blocking call, and each one after it, answers
@@ -92,7 +93,11 @@ class FiberGroup {
   FiberGroup& operator=(const FiberGroup&) = delete;
 
   // After CancelAll() a new fiber starts out cancelled.
-  FiberHandle Spawn(std::string name, Task body, FiberOptions options = {});
+  FiberHandle Spawn(std::string name, Task body, FiberOptions options = {}) {
+    return SpawnOn(loop_, std::move(name), std::move(body), options);
+  }
+  // Does the same on a loop of the same LoopGroup.
+  FiberHandle SpawnOn(Loop& loop, std::string name, Task body, FiberOptions options = {});
   void CancelAll();
   // Runs the task (posted) once the group is or becomes empty. One at a time.
   void WhenEmpty(Task task);

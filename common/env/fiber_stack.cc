@@ -10,6 +10,13 @@
 
 #include "common/base/check.h"
 
+// Clang has a feature test in the place of gcc's macro.
+#if defined(__has_feature) && !defined(__SANITIZE_THREAD__)
+#if __has_feature(thread_sanitizer)
+#define __SANITIZE_THREAD__ 1  // NOLINT(bugprone-reserved-identifier)
+#endif
+#endif
+
 #if defined(__SANITIZE_ADDRESS__)
 #include <sanitizer/asan_interface.h>
 #include <sanitizer/common_interface_defs.h>

@@ -1,35 +1,32 @@
 #include "common/env/give_way.h"
 
 #include <chrono>
-#include <utility>
+#include <optional>
 
 #include "common/env/fiber.h"
+#include "common/env/group_member.h"
+#include "common/env/loop_lock.h"
+#include "common/env/time_slice.h"
 
 namespace borealis::env {
 namespace {
 
 constexpr Duration kTimeSlice = std::chrono::microseconds(100);
 
-// The fiber that called last in this turn of the loop, and when it first did. The end of each turn
-// resets it, so a fiber that has waited starts a new slice.
-struct TimeSlice {
-  FiberHandle fiber;
-  MonotonicTime since;
-};
-thread_local TimeSlice time_slice;
-
 }  // namespace
 
 void GiveWay() {
   if (!InFiber()) return;
-  Loop& loop = CurrentFiberLoop();
-  FiberHandle fiber = CurrentFiber();
-  const MonotonicTime now = loop.clock().Monotonic();
-  if (fiber != time_slice.fiber) {
-    time_slice = {std::move(fiber), now};
-    loop.PostAtTurnEnd([] { time_slice = {}; });
-  } else if (now - time_slice.since >= kTimeSlice) {
+  const MonotonicTime now = CurrentFiberLoop().clock().Monotonic();
+  if (!time_slice_began) time_slice_began = now;
+  if (now - *time_slice_began < kTimeSlice) return;
+  if (!LoopLockReleased()) return FiberYield();
+  // Yielding takes the group's lock, and might have to wait for it.
+  if (GroupMember::Current()->HasOtherWork()) {
     FiberYield();
+    ReleaseLoopLock();
+  } else {
+    time_slice_began = now;
   }
 }
 

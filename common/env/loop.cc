@@ -8,17 +8,17 @@
 
 #include "common/base/check.h"
 #include "common/env/asio_loop.h"
+#include "common/env/loop_lock.h"
 
 namespace borealis::env {
 namespace {
 
-constexpr int kPostedRoundsPerTurn = 8;
-constexpr int kTurnEndRoundsPerTurn = 4;
 constexpr int kTurnsAfterStop = 64;
 
 thread_local AsioLoop::Impl* current_loop = nullptr;
 
-// Runs the tasks that are queued now, not those which they add.
+}  // namespace
+
 void RunRound(std::deque<Task>& queue) {
   for (size_t n = queue.size(); n > 0; --n) {
     Task task = std::move(queue.front());
@@ -27,13 +27,10 @@ void RunRound(std::deque<Task>& queue) {
   }
 }
 
-}  // namespace
-
 AsioLoop::AsioLoop(std::string name) : impl_(std::make_unique<Impl>(std::move(name))) {}
 
 AsioLoop::~AsioLoop() {
   Stop();
-  impl_->DropTasks();
 }
 
 void AsioLoop::Start() {
@@ -43,25 +40,31 @@ void AsioLoop::Start() {
 }
 
 void AsioLoop::Stop() {
-  if (impl_->state == Impl::State::kIdle) {
-    std::lock_guard lock(impl_->mu);
-    impl_->stop_requested = true;
-    impl_->state = Impl::State::kStopped;
-    return;
-  }
-  {
-    std::lock_guard lock(impl_->mu);
-    impl_->stop_requested = true;
-    impl_->remote_pending = true;
-  }
-  if (!impl_->thread.joinable()) return;
-  asio::post(impl_->io, [] {});
-  impl_->thread.Join();
-  impl_->state = Impl::State::kStopped;
+  impl_->RequestStop();
+  impl_->Join();
   impl_->DropTasks();
 }
 
+void AsioLoop::Impl::RequestStop() {
+  {
+    std::lock_guard lock(mu);
+    stop_requested = true;
+    remote_pending = true;
+  }
+  if (thread.joinable()) asio::post(io, [] {});
+}
+
+void AsioLoop::Impl::Join() {
+  if (thread.joinable()) thread.Join();
+  state = State::kStopped;
+}
+
 void AsioLoop::Post(Task task) {
+  if (GroupMember* member = impl_->member.get(); member != nullptr && member->OnGroupThread()) {
+    HoldLoopLock();
+    member->shared().posted.push_back(std::move(task));
+    return;
+  }
   if (current_loop == impl_.get()) {
     impl_->posted.push_back(std::move(task));
     return;
@@ -76,13 +79,22 @@ void AsioLoop::Post(Task task) {
   if (wake) asio::post(impl_->io, [] {});
 }
 
+void AsioLoop::PostPinned(Task task) {
+  if (impl_->member == nullptr) return Post(std::move(task));
+  BOREALIS_CHECK(InLoopThread());
+  if (impl_->state != Impl::State::kStopped) impl_->member->PostPinned(std::move(task));
+}
+
 void AsioLoop::PostAtTurnEnd(Task task) {
+  HoldLoopLock();
   BOREALIS_CHECK(InLoopThread());
   if (impl_->state == Impl::State::kStopped) return;
-  impl_->turn_end.push_back(std::move(task));
+  GroupMember* member = impl_->member.get();
+  (member != nullptr ? member->shared().turn_end : impl_->turn_end).push_back(std::move(task));
 }
 
 TimerId AsioLoop::RunAfter(Duration delay, Task task) {
+  HoldLoopLock();
   BOREALIS_CHECK(InLoopThread());
   if (impl_->state == Impl::State::kStopped) return TimerId::kNone;
   // One microsecond more, as the clock's reading was cut down to whole ones.
@@ -95,6 +107,7 @@ TimerId AsioLoop::RunAfter(Duration delay, Task task) {
 }
 
 bool AsioLoop::Cancel(TimerId timer) {
+  HoldLoopLock();
   BOREALIS_CHECK(InLoopThread());
   auto it = impl_->deadlines.find(static_cast<uint64_t>(timer));
   if (it == impl_->deadlines.end()) return false;
@@ -104,6 +117,7 @@ bool AsioLoop::Cancel(TimerId timer) {
 }
 
 bool AsioLoop::InLoopThread() const {
+  if (impl_->member != nullptr && impl_->member->OnGroupThread()) return !LoopLockReleased();
   if (current_loop == impl_.get()) return true;
   // Until it starts it is its maker's: what others want done waits, and does not run beside that.
   const Impl::State state = impl_->state;
@@ -117,9 +131,10 @@ const Clock& AsioLoop::clock() const {
 
 void AsioLoop::Impl::Run() {
   current_loop = this;
+  if (member != nullptr) member->Attach();
   int turns_after_stop = 0;
   for (;;) {
-    bool more = RunTurn();
+    bool more = member != nullptr ? member->RunTurn() : RunTurn();
     bool stopping;
     {
       std::lock_guard lock(mu);
@@ -134,16 +149,16 @@ void AsioLoop::Impl::Run() {
 
 // True when tasks are left that want another turn before the loop may wait.
 bool AsioLoop::Impl::RunTurn() {
-  TakeRemote();
+  TakeRemote(posted);
   for (int i = 0; i < kPostedRoundsPerTurn && !posted.empty(); ++i) {
     RunRound(posted);
-    TakeRemote();
+    TakeRemote(posted);
   }
   for (int i = 0; i < kTurnEndRoundsPerTurn && !turn_end.empty(); ++i) RunRound(turn_end);
   return !posted.empty() || !turn_end.empty();
 }
 
-void AsioLoop::Impl::TakeRemote() {
+void AsioLoop::Impl::TakeRemote(std::deque<Task>& queue) {
   if (!remote_pending.load(std::memory_order_acquire)) return;
   std::vector<Task> tasks;
   {
@@ -151,17 +166,17 @@ void AsioLoop::Impl::TakeRemote() {
     tasks.swap(remote);
     remote_pending = false;
   }
-  for (Task& task : tasks) posted.push_back(std::move(task));
+  for (Task& task : tasks) queue.push_back(std::move(task));
 }
 
 void AsioLoop::Impl::ArmTimer() {
   armed_for = timers.begin()->first.first;
   timer.expires_at(std::chrono::steady_clock::time_point(armed_for.time_since_epoch()));
-  timer.async_wait([this](const asio::error_code& error) {
+  timer.async_wait(Handler([this](const asio::error_code& error) {
     if (error) return;  // armed anew for an earlier deadline
     armed_for = MonotonicTime::max();
     RunDueTimers();
-  });
+  }));
 }
 
 void AsioLoop::Impl::RunDueTimers() {
@@ -184,6 +199,7 @@ void AsioLoop::Impl::RunDueTimers() {
 
 // Tasks may post and set timers while they are destroyed; the state makes that without effect.
 void AsioLoop::Impl::DropTasks() {
+  if (member != nullptr) member->DropTasks();
   std::vector<Task> dropped_remote;
   {
     std::lock_guard lock(mu);
@@ -196,6 +212,7 @@ void AsioLoop::Impl::DropTasks() {
 }
 
 bool RunOnLoop(Loop& loop, Task task) {
+  HoldLoopLock();
   if (loop.InLoopThread()) {
     task();
     return true;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "common/base/status.h"
 #include "common/env/clock.h"
@@ -26,6 +27,9 @@ class Loop {
   // After Stop() the task is destroyed without running.
   virtual void Post(Task task) = 0;
 
+  // Posts a task that must run on this loop's own thread even in a LoopGroup. Loop thread only.
+  virtual void PostPinned(Task task) { Post(std::move(task)); }
+
   // Runs the task once at the end of the current turn, before the loop waits again: the place to
   // send what the turn has gathered in one system call. Loop thread only.
   virtual void PostAtTurnEnd(Task task) = 0;
@@ -37,7 +41,8 @@ class Loop {
   // True when the timer had not run and now never will; its task is destroyed. Loop thread only.
   virtual bool Cancel(TimerId timer) = 0;
 
-  // Also true for every thread before the loop was started, so that it can be furnished.
+  // Also true for every thread before the loop was started, so that it can be furnished. In a
+  // LoopGroup it is true on the thread of any of its loops while that holds the group's lock.
   virtual bool InLoopThread() const = 0;
 
   virtual const Clock& clock() const = 0;
@@ -63,6 +68,7 @@ class AsioLoop final : public Loop {
   void Stop();
 
   void Post(Task task) override;
+  void PostPinned(Task task) override;
   void PostAtTurnEnd(Task task) override;
   TimerId RunAfter(Duration delay, Task task) override;
   bool Cancel(TimerId timer) override;

@@ -4,41 +4,15 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <sstream>
 #include <utility>
 
 #include "common/env/cpu_time.h"
+#include "common/env/kernel_files.h"
 
 namespace borealis::env {
 namespace {
-
-// Files of the kernel do not tell their size.
-std::string ReadKernelFile(const File* file) {
-  if (file == nullptr) return "";
-  std::array<char, 4096> buffer{};
-  const Result<size_t> bytes = file->Read(0, buffer.data(), buffer.size());
-  return {buffer.data(), bytes.ok() ? *bytes : 0};
-}
-
-std::unique_ptr<File> OpenKernelFile(const std::string& path) {
-  auto file = PosixFileSystem().Open(path, OpenMode::kRead);
-  return file.ok() ? std::move(*file) : nullptr;
-}
-
-// A container sees its own cgroup at the mount point, while `path` may be the host's name for it.
-// So directories that do not exist are skipped.
-uint64_t LowestLimitAbove(const std::string& mount, std::string path, const std::string& name) {
-  uint64_t lowest = UINT64_MAX;
-  for (;;) {
-    std::istringstream text(ReadKernelFile(OpenKernelFile(JoinPath(mount + path, name)).get()));
-    if (uint64_t limit = 0; text >> limit) lowest = std::min(lowest, limit);  // else "max"
-    const size_t slash = path.rfind('/');
-    if (slash == std::string::npos) return lowest;
-    path.resize(slash);
-  }
-}
 
 uint64_t AnonymousResidentBytes(const File* statm) {
   std::istringstream text(ReadKernelFile(statm));
@@ -56,19 +30,12 @@ uint64_t PhysicalMemoryBytes() {
          static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
-// A line is "id:controllers:path". That of v2 names no controllers.
 std::optional<uint64_t> CgroupMemoryLimit(const std::string& root) {
   uint64_t lowest = UINT64_MAX;
-  std::istringstream lines(ReadKernelFile(OpenKernelFile(root + "/proc/self/cgroup").get()));
-  for (std::string id, controllers, path; std::getline(lines, id, ':') &&
-                                          std::getline(lines, controllers, ':') &&
-                                          std::getline(lines, path);) {
-    if (controllers.empty()) {
-      lowest = std::min(lowest, LowestLimitAbove(root + "/sys/fs/cgroup", path, "memory.max"));
-    } else if (("," + controllers + ",").find(",memory,") != std::string::npos) {
-      lowest = std::min(
-          lowest, LowestLimitAbove(root + "/sys/fs/cgroup/memory", path, "memory.limit_in_bytes"));
-    }
+  for (const CgroupDirectory& cgroup : CgroupDirectories(root, "memory")) {
+    std::istringstream text(
+        ReadKernelFile(JoinPath(cgroup.path, cgroup.v2 ? "memory.max" : "memory.limit_in_bytes")));
+    if (uint64_t limit = 0; text >> limit) lowest = std::min(lowest, limit);  // else "max"
   }
   return lowest < PhysicalMemoryBytes() ? std::optional(lowest) : std::nullopt;
 }
@@ -81,7 +48,7 @@ ResidentMemory::ResidentMemory(const Clock& clock)
 
 uint64_t ResidentMemory::Bytes() {
   const MonotonicTime now = clock_.Monotonic();
-  if (now - measured_at_ >= std::chrono::milliseconds(1)) {
+  if (now - measured_at_.load() >= std::chrono::milliseconds(1)) {
     measured_at_ = now;
     bytes_ = AnonymousResidentBytes(statm_.get());
   }

@@ -1,6 +1,7 @@
 // What the process may use of the machine's memory, and what it uses.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -22,7 +23,7 @@ uint64_t PhysicalMemoryBytes();
 std::optional<uint64_t> CgroupMemoryLimit(const std::string& root = "");
 
 // Measures the process's resident memory without the pages of files, which the kernel can take
-// back: what gets a container killed. Not thread-safe.
+// back: what gets a container killed. Thread-safe.
 class ResidentMemory {
  public:
   explicit ResidentMemory(const Clock& clock);
@@ -35,8 +36,8 @@ class ResidentMemory {
  private:
   const Clock& clock_;
   std::unique_ptr<File> statm_;
-  MonotonicTime measured_at_;
-  uint64_t bytes_ = 0;
+  std::atomic<MonotonicTime> measured_at_;
+  std::atomic<uint64_t> bytes_;
 };
 
 // Makes free() merge small chunks at once. By default glibc collects them, and a later allocation

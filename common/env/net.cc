@@ -1,5 +1,7 @@
 #include "common/env/net.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <asio/connect.hpp>
 #include <asio/ip/tcp.hpp>
@@ -49,7 +51,7 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
     AsioLoop& target = AsAsio(*options_.loops[next_++ % options_.loops.size()]);
     acceptor_.async_accept(
         target.impl().io,
-        [self = shared_from_this(), &target](const asio::error_code& error, tcp::socket socket) {
+        loop_.impl().Handler([self = shared_from_this(), &target](const asio::error_code& error, tcp::socket socket) {
           if (self->closed_) return;
           if (!error) {
             self->HandOver(target, std::move(socket));
@@ -59,7 +61,7 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
           self->loop_.RunAfter(kAcceptRetry, [self] {
             if (!self->closed_) self->Accept();
           });
-        });
+        }));
   }
 
   void Close() {
@@ -71,10 +73,23 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   const tcp::endpoint& bound() const { return bound_; }
 
  private:
+  // Returns false, with the connection closed, if the other loop cannot poll it.
+  bool MoveSocket(AsioLoop& target, tcp::socket* socket) const {
+    asio::error_code error;
+    const int fd = socket->release(error);
+    if (error) return false;
+    *socket = tcp::socket(target.impl().io);
+    socket->assign(bound_.protocol(), fd, error);
+    if (error) ::close(fd);
+    return !error;
+  }
+
   void HandOver(AsioLoop& target, tcp::socket socket) {
     if (&target == &loop_) {
+      AsioLoop& chosen = options_.choose_loop ? AsAsio(options_.choose_loop()) : loop_;
+      if (&chosen != &loop_ && !MoveSocket(chosen, &socket)) return;
       (*on_accept_)(
-          MakeAsioStream(target, std::move(socket), options_.peer_timeout, options_.silence_max));
+          MakeAsioStream(chosen, std::move(socket), options_.peer_timeout, options_.silence_max));
       return;
     }
     target.Post([f = on_accept_, &target, s = std::move(socket), timeout = options_.peer_timeout,
@@ -152,12 +167,12 @@ class Connector : public std::enable_shared_from_this<Connector> {
     endpoints_ = std::move(endpoints);
     asio::async_connect(
         socket_, endpoints_,
-        [self = shared_from_this()](const asio::error_code& error, const tcp::endpoint&) {
+        loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error, const tcp::endpoint&) {
           if (!self->done_) return;
           if (error) return self->Fail(error);
           self->Finish(
               MakeAsioStream(self->loop_, std::move(self->socket_), kConnectedPeerTimeout));
-        });
+        }));
   }
 
   void Fail(const asio::error_code& error) {

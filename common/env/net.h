@@ -30,7 +30,8 @@ class Stream {
   virtual void CancelRead() = 0;
 
   // Queues the bytes behind those pending and sends at once what the socket takes (one system call
-  // for all that is queued). Failures come by on_close. Without effect on a closed stream.
+  // for all that is queued); in a LoopGroup, before the turn ends or the stream is closed.
+  // Failures come by on_close. Without effect on a closed stream.
   virtual void Write(Bytes data) = 0;
   // The same for several buffers: one system call (for up to 64).
   virtual void WriteMany(std::vector<Bytes> parts) = 0;
@@ -82,6 +83,9 @@ struct ListenOptions {
   // first: the kernel asks ever more rarely, at last every two minutes.
   Duration peer_timeout = Duration(0);
   Duration silence_max = std::chrono::seconds(12);
+  // Chooses the loop of each stream just before on_accept, among those of the network's LoopGroup.
+  // Requires that `loops` is empty.
+  std::function<Loop&()> choose_loop = {};
 };
 
 class Network {

@@ -12,24 +12,25 @@
 namespace borealis::env {
 
 struct ShutdownSignals::Impl : std::enable_shared_from_this<ShutdownSignals::Impl> {
-  Impl(asio::io_context& io, UniqueFunction<void(int)> f)
-      : set(io, SIGTERM, SIGINT), on_signal(std::move(f)) {}
+  Impl(AsioLoop::Impl& l, UniqueFunction<void(int)> f)
+      : loop(l), set(l.io, SIGTERM, SIGINT), on_signal(std::move(f)) {}
 
   void Wait() {
-    set.async_wait([self = shared_from_this()](const asio::error_code& error, int signal) {
+    set.async_wait(loop.Handler([self = shared_from_this()](const asio::error_code& error, int signal) {
       if (error || self->stopped) return;
       self->on_signal(signal);
       if (!self->stopped) self->Wait();
-    });
+    }));
   }
 
+  AsioLoop::Impl& loop;
   asio::signal_set set;
   UniqueFunction<void(int)> on_signal;
   bool stopped = false;  // loop thread only
 };
 
 ShutdownSignals::ShutdownSignals(AsioLoop& loop, UniqueFunction<void(int)> on_signal)
-    : impl_(std::make_shared<Impl>(loop.impl().io, std::move(on_signal))) {
+    : impl_(std::make_shared<Impl>(loop.impl(), std::move(on_signal))) {
   loop.Post([impl = impl_] { impl->Wait(); });
 }
 
