@@ -1,9 +1,12 @@
 #include "writer-node/main/flags.h"
 
+#include <algorithm>
+#include <cmath>
 #include <cstdio>
 #include <cstdlib>
 #include <set>
 
+#include "common/env/cpu_limit.h"
 #include "common/env/net.h"
 #include "common/tls/flags.h"
 #include "writer-node/session/server_defaults.h"
@@ -12,6 +15,7 @@ namespace borealis::writer_main {
 namespace {
 
 constexpr size_t kPasswordBytesMax = 1024;
+constexpr int64_t kLoopsMax = 64;
 constexpr const char* kDefaultTempDirectory = "/tmp";
 
 config::Spec Named(std::string name, std::string description) {
@@ -100,6 +104,21 @@ std::string CheckedTempDirectory(const std::string& path) {
   if (free_bytes.ok()) return path;
   if (path != kDefaultTempDirectory) Refuse("--temp-dir: " + free_bytes.status().message());
   return "";
+}
+
+config::Param<int64_t> RegisterLoopsFlag(config::Registry& registry) {
+  return registry.Int(
+      Named("loops",
+            "Threads that run sessions; 0: as many as the cgroup's CPU limit has cores, or else 1."),
+      0, 0, kLoopsMax);
+}
+
+// Without a limit, nothing says that the machine's cores are this writer's.
+size_t LoopCount(int64_t given) {
+  if (given > 0) return static_cast<size_t>(given);
+  const auto most = std::min(static_cast<int64_t>(env::SchedulableCpus()), kLoopsMax);
+  return static_cast<size_t>(
+      std::clamp<int64_t>(std::llround(env::CgroupCpuLimit().value_or(1)), 1, most));
 }
 
 struct SlotFlags {
@@ -212,6 +231,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       Named("memory-limit",
             "Memory budget; 0: the limit of the cgroup, or else half of the machine's memory."),
       0, 0, int64_t{1} << 46);
+  const auto loops = RegisterLoopsFlag(registry);
   auto connections = registry.Int(Named("max-connections", "Sessions at once."), 1000, 1, 100000);
   auto snapshot_age = registry.Time(
       Named("snapshot-age-max",
@@ -277,6 +297,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   flags.temp_directory = CheckedTempDirectory(*temp);
   flags.memory_limit = static_cast<uint64_t>(*memory);
   if (*memory != 0 && *memory < 64 << 20) Refuse("--memory-limit must be 0 or at least 64MiB");
+  flags.loops = LoopCount(*loops);
   flags.connections_max = static_cast<size_t>(*connections);
   flags.snapshots.age_max = std::chrono::duration_cast<milliseconds>(*snapshot_age);
   flags.snapshots.versions_max = static_cast<uint64_t>(*snapshot_versions);

@@ -32,6 +32,7 @@ struct Flags {
   txn::TxnManager::SnapshotLimits snapshots;
   std::string temp_directory;
   uint64_t memory_limit = 0;  // 0: from the cgroup or the machine
+  size_t loops = 1;
   size_t connections_max = 1000;
   replication::SlotOptions slots;
   env::Duration drain_timeout{};

@@ -7,6 +7,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "common/env/loop_group.h"
 #include "common/env/process.h"
 #include "common/env/thread.h"
 #include "common/fault/injector.h"
@@ -89,13 +90,14 @@ Status Run(const Flags& flags, obs::LogSink& sink) {
   const obs::Logger logger(&sink, "writer");
   obs::Registry metrics;
   obs::RegisterProcessMetrics(metrics);
-  env::AsioLoop loop("writer");
+  env::LoopGroup loops("writer", flags.loops);
+  env::AsioLoop& loop = loops.first();
   const auto network = env::MakeAsioNetwork(loop);
   fault::Injector faults(flags.chaos_enabled, flags.storage.cluster, *network, /*has_disk=*/false);
   tls::Program tls(faults.network(), flags.tls, metrics, logger.Component("tls"));
   StopFlag stop;
   Writer writer(
-      flags, loop, *network, tls.network(), metrics, logger, [&stop] { stop.Set(); },
+      flags, loops, *network, tls.network(), metrics, logger, [&stop] { stop.Set(); },
       [&sink, &logger](const Status& status) {
         // At once: nothing of this incarnation may be answered any more.
         logger.Error("stopping at once", {{"why", status}, {"exit_code", ExitCodeOf(status)}});
@@ -121,14 +123,14 @@ Status Run(const Flags& flags, obs::LogSink& sink) {
   auto signals =
       std::make_unique<env::ShutdownSignals>(loop, [&writer](int) { writer.Shutdown(); });
   Status started;
-  loop.Start();
+  loops.Start();
   env::RunOnLoop(loop, [&] { started = writer.Start(); });
   if (started.ok()) started = admin.Start(flags.admin_listen);
   if (!started.ok()) env::RunOnLoop(loop, [&] { writer.Shutdown(); });
   stop.Wait();
   admin.Stop();
   logger.Info("stopping");
-  loop.Stop();
+  loops.Stop();
   signals.reset();
   return started;
 }

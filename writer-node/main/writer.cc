@@ -22,10 +22,11 @@ constexpr milliseconds kProbeTimeout{2000};
 constexpr milliseconds kFenceTimeout{1000};
 constexpr int kSuperuserAttempts = 20;
 
-session::Services MakeServices(env::Loop& loop, txn::TxnManager& txns, catalog::Catalog& catalog,
+session::Services MakeServices(env::LoopGroup& loops, txn::TxnManager& txns, catalog::Catalog& catalog,
                                storage_client::Peers& peers, const obs::Logger& logger) {
   session::Services services;
-  services.loop = &loop;
+  services.loop = &loops.first();
+  services.session_loops = loops.loops();
   services.random = &env::SystemRandom();
   services.txns = &txns;
   services.catalog = &catalog;
@@ -47,18 +48,18 @@ session::SessionOptions MakeSessionOptions(const Flags& flags) {
 
 }  // namespace
 
-Writer::Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network,
+Writer::Writer(const Flags& flags, env::LoopGroup& loops, env::Network& network,
                env::Network& cluster, obs::Registry& metrics, obs::Logger logger,
                std::function<void()> on_stopped, std::function<void(const Status&)> on_fatal)
     : flags_(flags),
-      loop_(loop),
+      loop_(loops.first()),
       network_(network),
       cluster_(cluster),
       metrics_(metrics),
       logger_(logger.Component("writer")),
       on_stopped_(std::move(on_stopped)),
-      memory_(flags.memory_limit, flags.temp_directory, loop.clock(), &metrics),
-      storage_(loop, cluster, env::SystemRandom(), logger.Component("storage_client"), &metrics,
+      memory_(flags.memory_limit, flags.temp_directory, loop_.clock(), &metrics),
+      storage_(loop_, cluster, env::SystemRandom(), logger.Component("storage_client"), &metrics,
                flags.storage),
       reader_(&storage_),
       txns_(&storage_, &reader_, flags.snapshots),
@@ -68,9 +69,9 @@ Writer::Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network,
           [rows = &metrics.AddCounter("borealis_writer_swept_rows_total",
                                       "Rows and index entries of dropped tables and indexes "
                                       "that this writer deleted.")](size_t n) { rows->Add(n); }),
-      sessions_(MakeServices(loop, txns_, catalog_, storage_.peers(), logger), metrics,
+      sessions_(MakeServices(loops, txns_, catalog_, storage_.peers(), logger), metrics,
                 MakeSessionOptions(flags)),
-      fibers_(loop),
+      fibers_(loop_),
       password_(flags.superuser_password) {
   txns_.set_workspace(memory_.workspace());
   storage_.SetOnFenced([on_fatal = std::move(on_fatal)] {
@@ -83,7 +84,7 @@ Writer::~Writer() = default;
 Result<std::unique_ptr<env::Listener>> Writer::Listen(const std::string& address, bool read_only) {
   return network_.Listen(address, [this, read_only](std::unique_ptr<env::Stream> stream) {
     sessions_.Accept(std::move(stream), read_only);
-  });
+  }, {.choose_loop = [this]() -> env::Loop& { return sessions_.NextLoop(); }});
 }
 
 Status Writer::Start() {
@@ -108,6 +109,7 @@ void Writer::Boot() {
       logger_.Info("serving", {{"writer", flags_.storage.writer_name},
                                {"incarnation", storage_.incarnation()},
                                {"listen", listener_->address()},
+{"loops", flags_.loops},
                                {"version", storage_.local_version()}});
       fibers_.Spawn("sweeper", [this] { sweeper_.Run(); });
       fibers_.Spawn("replication", [this] { sessions_.replication().Run(); });

@@ -1,5 +1,5 @@
-// A writer's parts on its one loop: storage client, transactions, catalog, sessions; start, health,
-// end.
+// A writer's parts on its loops: storage client, transactions, catalog, sessions; start, health,
+// end. Sessions run on all loops, and everything else on the first.
 #pragma once
 
 #include <functional>
@@ -9,6 +9,7 @@
 
 #include "common/base/version.h"
 #include "common/env/fiber.h"
+#include "common/env/loop_group.h"
 #include "common/env/net.h"
 #include "common/obs/log.h"
 #include "common/obs/metrics.h"
@@ -27,12 +28,12 @@
 
 namespace borealis::writer_main {
 
-// Loop thread only, except construction and destruction, for which the loop stands still.
+// Loop thread only, except construction and destruction, for which the loops stand still.
 class Writer {
  public:
   // Clients come over `network`, members are reached over `cluster`. `on_stopped` runs once, after
   // Shutdown() has finished. `on_fatal` does not return.
-  Writer(const Flags& flags, env::AsioLoop& loop, env::Network& network, env::Network& cluster,
+  Writer(const Flags& flags, env::LoopGroup& loops, env::Network& network, env::Network& cluster,
          obs::Registry& metrics, obs::Logger logger, std::function<void()> on_stopped,
          std::function<void(const Status&)> on_fatal);
   ~Writer();

@@ -52,6 +52,7 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
                    [this] { return cluster_->SlotUsers(); }),
       mock_secret_(services.random->FillBytes(kMockSecretBytes)),
       registry_(metrics),
+      placement_(services.session_loops.empty() ? std::vector{services.loop} : services.session_loops),
       fibers_(*services.loop),
       conflicts_(std::make_unique<ConflictLog>(this)) {
   sessions_gauge_ = metrics.AddCallback("borealis_session_sessions", "Sessions that are logged in.",
@@ -127,10 +128,15 @@ void SessionManager::Accept(std::unique_ptr<env::Stream> stream, bool read_only)
     return;
   }
   metrics_.connections.Add();
+  const size_t loop = placement_.Next();
+  placement_.Add(loop);
   // A fiber's task must be copied into it whole: the stream moves along.
-  fibers_.Spawn(
-      "session",
-      [this, read_only, s = std::move(stream)]() mutable { RunSession(std::move(s), read_only); },
+  fibers_.SpawnOn(
+      placement_.loop(loop), "session",
+      [this, loop, read_only, s = std::move(stream)]() mutable {
+        RunSession(std::move(s), read_only);
+        placement_.Remove(loop);
+      },
       {.stack_bytes = kStackBytes});
 }
 

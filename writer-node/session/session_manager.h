@@ -1,4 +1,4 @@
-// All sessions of a writer: accepting, limits, cancelling, draining. Lives on the writer's loop.
+// All sessions of a writer: accepting, limits, cancelling, draining. Lives on the writer's loops.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +21,7 @@
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/virtual_tables.h"
 #include "writer-node/replication/hub.h"
+#include "writer-node/session/loop_placement.h"
 #include "writer-node/session/plan_cache.h"
 #include "writer-node/session/server_defaults.h"
 #include "writer-node/txn/txn.h"
@@ -66,6 +67,7 @@ struct SessionMetrics {
 // What every session borrows. All of it outlives the manager.
 struct Services {
   env::Loop* loop = nullptr;
+  std::vector<env::Loop*> session_loops = {};  // of the LoopGroup of `loop`; empty: that alone
   env::Random* random = nullptr;  // fit for secrets
   txn::TxnManager* txns = nullptr;
   catalog::Catalog* catalog = nullptr;
@@ -82,6 +84,8 @@ class SessionManager {
 
   // A client has connected. A `read_only` session behaves as on a PostgreSQL standby.
   void Accept(std::unique_ptr<env::Stream> stream, bool read_only = false);
+  // Returns the loop on which the next Accept() will start its session.
+  env::Loop& NextLoop() const { return placement_.loop(placement_.Next()); }
   // Open sessions take the new defaults before their next transaction.
   void SetDefaults(ServerDefaults defaults) {
     defaults_ = std::make_shared<const ServerDefaults>(std::move(defaults));
@@ -166,6 +170,7 @@ class SessionManager {
   std::set<int32_t> read_only_;           // pids
   std::shared_ptr<const ServerDefaults> defaults_;
   std::unique_ptr<obs::Histogram> recent_commits_ = std::make_unique<obs::Histogram>();
+  LoopPlacement placement_;
   env::FiberGroup fibers_;
   const std::unique_ptr<ConflictLog> conflicts_;
 };

@@ -5,6 +5,7 @@
 
 #include "common/env/fiber.h"
 #include "common/env/file.h"
+#include "common/env/loop_lock.h"
 #include "common/env/thread.h"
 
 namespace borealis::spill {
@@ -44,6 +45,7 @@ Status Workspace::CheckAllocation(size_t bytes) {
 
 Status Workspace::CheckBelow(size_t threshold) {
   if (memory_used() <= threshold) return Status::Ok();
+  env::HoldLoopLock();
   // Releasing takes milliseconds, so it is repeated only after some growth, or after a statement
   // has failed and freed its memory.
   if (options_.release_memory && memory_used() > used_after_release_ + memory_limit() / 64) {

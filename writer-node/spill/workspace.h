@@ -17,13 +17,13 @@ class WorkerPool;
 
 namespace borealis::spill {
 
-// One for each writer; it outlives all that spills. Loop thread only.
+// One for each writer; it outlives all that spills. Loop thread only, also without the loop lock.
 class Workspace {
  public:
   struct Options {
     std::string directory = {};  // empty: nothing spills
     size_t memory_limit = SIZE_MAX;
-    // Returns the bytes that the process uses. It must be cheap. Unset: always 0.
+    // Returns the bytes that the process uses. It must be cheap and thread-safe. Unset: always 0.
     std::function<size_t()> memory_used = {};
     // Returns freed memory to the operating system, so that memory_used falls. May be unset.
     std::function<void()> release_memory = {};
@@ -73,9 +73,9 @@ class Workspace {
   const Options options_;
   std::unique_ptr<env::WorkerPool> io_;
   std::atomic<uint64_t> files_created_ = 0;
-  size_t used_after_release_ = 0;
+  size_t used_after_release_ = 0;  // guarded by the loop lock
   std::atomic<uint64_t> file_bytes_ = 0;
-  uint64_t written_bytes_ = 0;
+  std::atomic<uint64_t> written_bytes_ = 0;
 };
 
 }  // namespace borealis::spill
