@@ -153,10 +153,11 @@ void AsioStreamCore::Read(char* out, size_t n, UniqueFunction<void(Result<size_t
   }
   reading_ = true;
   read_done_ = std::move(done);
-  socket_.async_read_some(asio::buffer(out, n),
-                          loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error, size_t got) {
-                            self->FinishRead(error, got);
-                          }));
+  socket_.async_read_some(
+      asio::buffer(out, n),
+      loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error, size_t got) {
+        self->FinishRead(error, got);
+      }));
 }
 
 void AsioStreamCore::FinishRead(const asio::error_code& error, size_t n) {
@@ -270,13 +271,14 @@ void AsioStreamCore::Flush() {
 
 void AsioStreamCore::WaitWritable() {
   waiting_writable_ = true;
-  socket_.async_wait(asio::ip::tcp::socket::wait_write,
-                     loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error) {
-                       self->waiting_writable_ = false;
-                       if (self->state_ == State::kClosed) return;
-                       self->Flush();
-                       if (self->state_ == State::kLingering) self->Linger();
-                     }));
+  socket_.async_wait(
+      asio::ip::tcp::socket::wait_write,
+      loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error) {
+        self->waiting_writable_ = false;
+        if (self->state_ == State::kClosed) return;
+        self->Flush();
+        if (self->state_ == State::kLingering) self->Linger();
+      }));
   CheckPendingWaiter();
 }
 
@@ -375,14 +377,15 @@ void AsioStreamCore::Linger() {
   asio::error_code error;
   socket_.shutdown(asio::ip::tcp::socket::shutdown_send, error);
   reading_ = true;
-  socket_.async_read_some(asio::buffer(discard_),
-                          loop_.impl().Handler([self = shared_from_this()](const asio::error_code& e, size_t) {
-                            self->reading_ = false;
-                            if (e && self->state_ == State::kLingering) {
-                              return self->Shut(Cancelled("stream closed"));
-                            }
-                            self->Linger();
-                          }));
+  socket_.async_read_some(
+      asio::buffer(discard_),
+      loop_.impl().Handler([self = shared_from_this()](const asio::error_code& e, size_t) {
+        self->reading_ = false;
+        if (e && self->state_ == State::kLingering) {
+          return self->Shut(Cancelled("stream closed"));
+        }
+        self->Linger();
+      }));
 }
 
 std::unique_ptr<Stream> MakeAsioStream(AsioLoop& loop, asio::ip::tcp::socket socket,

@@ -23,7 +23,8 @@
 
 namespace borealis::env {
 
-class AsioStreamCore final : public DeferredSend, public std::enable_shared_from_this<AsioStreamCore> {
+class AsioStreamCore final : public DeferredSend,
+                             public std::enable_shared_from_this<AsioStreamCore> {
  public:
   AsioStreamCore(AsioLoop& loop, asio::ip::tcp::socket socket, Duration peer_timeout);
 

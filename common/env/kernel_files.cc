@@ -32,7 +32,8 @@ std::vector<CgroupDirectory> CgroupDirectories(const std::string& root,
                                           std::getline(lines, controllers, ':') &&
                                           std::getline(lines, path);) {
     const bool v2 = controllers.empty();
-    if (!v2 && ("," + controllers + ",").find("," + controller + ",") == std::string::npos) continue;
+    if (!v2 && ("," + controllers + ",").find("," + controller + ",") == std::string::npos)
+      continue;
     const std::string mount = root + (v2 ? "/sys/fs/cgroup" : "/sys/fs/cgroup/" + controller);
     for (size_t end = path.size(); end != std::string::npos; end = path.rfind('/')) {
       path.resize(end);

@@ -132,13 +132,13 @@ TEST_F(LoopGroupTest, AnAcceptedStreamMovesToTheChosenLoopAndLosesNothing) {
   std::string received;
   RunPair(
       [&] {
-        const auto listener = network_->Listen(
-            "127.0.0.1:0",
-            [&](std::unique_ptr<Stream> stream) {
-              accepted = std::move(stream);
-              has_accepted.Notify();
-            },
-            {.choose_loop = [this]() -> Loop& { return second_; }});
+        const auto listener =
+            network_->Listen("127.0.0.1:0",
+                             [&](std::unique_ptr<Stream> stream) {
+                               accepted = std::move(stream);
+                               has_accepted.Notify();
+                             },
+                             {.choose_loop = [this]() -> Loop& { return second_; }});
         auto stream = FiberConnect(*network_, (*listener)->address(), std::chrono::seconds(30));
         std::string buffer(kPartBytes, ' ');
         for (;;) {
@@ -151,15 +151,16 @@ TEST_F(LoopGroupTest, AnAcceptedStreamMovesToTheChosenLoopAndLosesNothing) {
       [&] {
         has_accepted.WaitUncancellable();
         EXPECT_EQ(&accepted->loop(), &second_);
-        for (size_t i = 0; i < kParts; ++i) accepted->Write(Bytes(kPartBytes, static_cast<char>(i)));
+        for (size_t i = 0; i < kParts; ++i)
+          accepted->Write(Bytes(kPartBytes, static_cast<char>(i)));
         has_accepted.WaitUncancellable();
         accepted->Write("end");
         accepted = nullptr;
       });
   ASSERT_EQ(received.size(), kParts * kPartBytes + 3);
   for (size_t i = 0; i < kParts; ++i) {
-    EXPECT_TRUE(received.compare(i * kPartBytes, kPartBytes,
-                                 Bytes(kPartBytes, static_cast<char>(i))) == 0);
+    EXPECT_TRUE(
+        received.compare(i * kPartBytes, kPartBytes, Bytes(kPartBytes, static_cast<char>(i))) == 0);
   }
   EXPECT_TRUE(received.ends_with("end"));
 }

@@ -51,7 +51,8 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
     AsioLoop& target = AsAsio(*options_.loops[next_++ % options_.loops.size()]);
     acceptor_.async_accept(
         target.impl().io,
-        loop_.impl().Handler([self = shared_from_this(), &target](const asio::error_code& error, tcp::socket socket) {
+        loop_.impl().Handler([self = shared_from_this(), &target](const asio::error_code& error,
+                                                                  tcp::socket socket) {
           if (self->closed_) return;
           if (!error) {
             self->HandOver(target, std::move(socket));
@@ -167,12 +168,13 @@ class Connector : public std::enable_shared_from_this<Connector> {
     endpoints_ = std::move(endpoints);
     asio::async_connect(
         socket_, endpoints_,
-        loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error, const tcp::endpoint&) {
-          if (!self->done_) return;
-          if (error) return self->Fail(error);
-          self->Finish(
-              MakeAsioStream(self->loop_, std::move(self->socket_), kConnectedPeerTimeout));
-        }));
+        loop_.impl().Handler(
+            [self = shared_from_this()](const asio::error_code& error, const tcp::endpoint&) {
+              if (!self->done_) return;
+              if (error) return self->Fail(error);
+              self->Finish(
+                  MakeAsioStream(self->loop_, std::move(self->socket_), kConnectedPeerTimeout));
+            }));
   }
 
   void Fail(const asio::error_code& error) {

@@ -16,11 +16,12 @@ struct ShutdownSignals::Impl : std::enable_shared_from_this<ShutdownSignals::Imp
       : loop(l), set(l.io, SIGTERM, SIGINT), on_signal(std::move(f)) {}
 
   void Wait() {
-    set.async_wait(loop.Handler([self = shared_from_this()](const asio::error_code& error, int signal) {
-      if (error || self->stopped) return;
-      self->on_signal(signal);
-      if (!self->stopped) self->Wait();
-    }));
+    set.async_wait(
+        loop.Handler([self = shared_from_this()](const asio::error_code& error, int signal) {
+          if (error || self->stopped) return;
+          self->on_signal(signal);
+          if (!self->stopped) self->Wait();
+        }));
   }
 
   AsioLoop::Impl& loop;

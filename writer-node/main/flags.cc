@@ -108,8 +108,9 @@ std::string CheckedTempDirectory(const std::string& path) {
 
 config::Param<int64_t> RegisterLoopsFlag(config::Registry& registry) {
   return registry.Int(
-      Named("loops",
-            "Threads that run sessions; 0: as many as the cgroup's CPU limit has cores, or else 1."),
+      Named(
+          "loops",
+          "Threads that run sessions; 0: as many as the cgroup's CPU limit has cores, or else 1."),
       0, 0, kLoopsMax);
 }
 

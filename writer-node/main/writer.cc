@@ -22,8 +22,9 @@ constexpr milliseconds kProbeTimeout{2000};
 constexpr milliseconds kFenceTimeout{1000};
 constexpr int kSuperuserAttempts = 20;
 
-session::Services MakeServices(env::LoopGroup& loops, txn::TxnManager& txns, catalog::Catalog& catalog,
-                               storage_client::Peers& peers, const obs::Logger& logger) {
+session::Services MakeServices(env::LoopGroup& loops, txn::TxnManager& txns,
+                               catalog::Catalog& catalog, storage_client::Peers& peers,
+                               const obs::Logger& logger) {
   session::Services services;
   services.loop = &loops.first();
   services.session_loops = loops.loops();
@@ -82,9 +83,11 @@ Writer::Writer(const Flags& flags, env::LoopGroup& loops, env::Network& network,
 Writer::~Writer() = default;
 
 Result<std::unique_ptr<env::Listener>> Writer::Listen(const std::string& address, bool read_only) {
-  return network_.Listen(address, [this, read_only](std::unique_ptr<env::Stream> stream) {
-    sessions_.Accept(std::move(stream), read_only);
-  }, {.choose_loop = [this]() -> env::Loop& { return sessions_.NextLoop(); }});
+  return network_.Listen(address,
+                         [this, read_only](std::unique_ptr<env::Stream> stream) {
+                           sessions_.Accept(std::move(stream), read_only);
+                         },
+                         {.choose_loop = [this]() -> env::Loop& { return sessions_.NextLoop(); }});
 }
 
 Status Writer::Start() {
@@ -109,7 +112,7 @@ void Writer::Boot() {
       logger_.Info("serving", {{"writer", flags_.storage.writer_name},
                                {"incarnation", storage_.incarnation()},
                                {"listen", listener_->address()},
-{"loops", flags_.loops},
+                               {"loops", flags_.loops},
                                {"version", storage_.local_version()}});
       fibers_.Spawn("sweeper", [this] { sweeper_.Run(); });
       fibers_.Spawn("replication", [this] { sessions_.replication().Run(); });

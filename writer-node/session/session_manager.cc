@@ -52,7 +52,8 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
                    [this] { return cluster_->SlotUsers(); }),
       mock_secret_(services.random->FillBytes(kMockSecretBytes)),
       registry_(metrics),
-      placement_(services.session_loops.empty() ? std::vector{services.loop} : services.session_loops),
+      placement_(services.session_loops.empty() ? std::vector{services.loop}
+                                                : services.session_loops),
       fibers_(*services.loop),
       conflicts_(std::make_unique<ConflictLog>(this)) {
   sessions_gauge_ = metrics.AddCallback("borealis_session_sessions", "Sessions that are logged in.",
@@ -131,13 +132,12 @@ void SessionManager::Accept(std::unique_ptr<env::Stream> stream, bool read_only)
   const size_t loop = placement_.Next();
   placement_.Add(loop);
   // A fiber's task must be copied into it whole: the stream moves along.
-  fibers_.SpawnOn(
-      placement_.loop(loop), "session",
-      [this, loop, read_only, s = std::move(stream)]() mutable {
-        RunSession(std::move(s), read_only);
-        placement_.Remove(loop);
-      },
-      {.stack_bytes = kStackBytes});
+  fibers_.SpawnOn(placement_.loop(loop), "session",
+                  [this, loop, read_only, s = std::move(stream)]() mutable {
+                    RunSession(std::move(s), read_only);
+                    placement_.Remove(loop);
+                  },
+                  {.stack_bytes = kStackBytes});
 }
 
 void SessionManager::RunSession(std::unique_ptr<env::Stream> stream, bool read_only) {

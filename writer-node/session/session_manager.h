@@ -68,7 +68,7 @@ struct SessionMetrics {
 struct Services {
   env::Loop* loop = nullptr;
   std::vector<env::Loop*> session_loops = {};  // of the LoopGroup of `loop`; empty: that alone
-  env::Random* random = nullptr;  // fit for secrets
+  env::Random* random = nullptr;               // fit for secrets
   txn::TxnManager* txns = nullptr;
   catalog::Catalog* catalog = nullptr;
   storage_client::Peers* peers = nullptr;  // null: there are no other writers
