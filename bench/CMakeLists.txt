@@ -8,3 +8,7 @@ set_target_properties(borealis-bench-floor PROPERTIES RUNTIME_OUTPUT_DIRECTORY $
 
 # Frames, plain and by TLS.
 borealis_program(borealis-bench-frames SOURCES frames/main.cc DEPS rpc tls pki config env base)
+
+borealis_program(borealis-bench-tpcc
+                 SOURCES tpcc/inputs.cc tpcc/loader.cc tpcc/main.cc tpcc/terminal.cc
+                 DEPS sql_client config env base)
