@@ -57,6 +57,17 @@ void Arbiter::OnFrame(const wire::LockFrame& frame) {
   Serve();
 }
 
+// The next holder gets its grant together with this one's verdict, instead of a round trip later.
+void Arbiter::OnCommitted(const TxnId& txn) {
+  const auto writer = writers_.find(txn.incarnation);
+  if (writer == writers_.end()) return;
+  const auto committed = writer->second.committing.extract(txn.sequence);
+  if (committed.empty()) return;
+  Cancel(committed.mapped());
+  queues_.ReleaseAll(committed.mapped());
+  Serve();
+}
+
 void Arbiter::OnMessage(Incarnation from, const wire::LockMessage& message) {
   const Owner owner{{from, message.session}, message.owner};
   const auto table = tables_.find(message.table);
@@ -71,6 +82,10 @@ void Arbiter::OnMessage(Incarnation from, const wire::LockMessage& message) {
   } else if (message.type == Type::kReleaseAll) {
     Cancel(owner);
     queues_.ReleaseAll(owner);
+    writers_.at(from).committing.erase(message.request);
+  } else if (message.type == Type::kCommitting) {
+    writers_.at(from).committing.emplace(message.request, owner);
+    if (log_->HasCommitted({from, message.request})) OnCommitted({from, message.request});
   } else if (message.type == Type::kReturn && table != tables_.end() &&
              table->second.delegate == from) {
     table->second.delegate = {};
@@ -83,7 +98,7 @@ void Arbiter::OnMessage(Incarnation from, const wire::LockMessage& message) {
   } else if (message.type == Type::kPing) {
     Send(from, {.type = Type::kPong});
   } else if (message.type == Type::kList) {
-    StartSurvey(from, message.request);
+    StartSurvey(from, message);
   } else if (message.type == Type::kSurveyed && surveys_.contains(message.request)) {
     surveys_.at(message.request).missing.erase(from);
   }

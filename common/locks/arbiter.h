@@ -24,6 +24,7 @@ class LogView {
   virtual Version version() const = 0;
   // Returns the writers that are not fenced, in ascending order.
   virtual std::vector<Incarnation> LiveWriters() const = 0;
+  virtual bool HasCommitted(const TxnId& txn) const = 0;
   struct Change {
     Incarnation writer;  // both are none if the commit has left the certifier's window
     Version version;
@@ -45,6 +46,8 @@ class Arbiter {
   explicit Arbiter(LogView* log) : log_(log) {}
 
   void OnFrame(const wire::LockFrame& frame);
+  // Releases the locks of a transaction that has just committed, if its writer has announced it.
+  void OnCommitted(const TxnId& txn);
   void Tick(Milliseconds elapsed);
   // Returns the frames to send, each to the writer that it names.
   std::vector<wire::LockFrame> TakeFrames();
@@ -58,6 +61,7 @@ class Arbiter {
     uint64_t epoch = 0;
     Milliseconds heard{};
     std::vector<wire::LockMessage> outbox = {};
+    std::map<uint64_t, Owner> committing = {};  // by the transaction's sequence
   };
   struct Request {
     wire::LockMessage message;
@@ -87,6 +91,7 @@ class Arbiter {
     Incarnation asker;
     uint64_t request = 0;
     std::set<Incarnation> missing;
+    bool lists = true;
   };
 
   // arbiter.cc: writers and messages
@@ -119,7 +124,8 @@ class Arbiter {
   void FailDeadlock(const Owner& owner, const std::vector<Session>& cycle);
   bool HasUncheckedWait(const Session& session) const;
   void ReorderQueues(const std::vector<Session>& cycle);
-  void StartSurvey(Incarnation asker, uint64_t request);
+  void StartSurvey(Incarnation asker, const wire::LockMessage& request);
+  void SendEntries(const Survey& survey);
   void FinishSurveys();
 
   LogView* const log_;

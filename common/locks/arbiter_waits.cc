@@ -102,19 +102,19 @@ void Arbiter::ReorderQueues(const std::vector<Session>& cycle) {
   }
 }
 
-void Arbiter::StartSurvey(Incarnation asker, uint64_t request) {
+void Arbiter::StartSurvey(Incarnation asker, const wire::LockMessage& request) {
   Survey& survey = surveys_[++counter_];
   survey.asker = asker;
-  survey.request = request;
+  survey.request = request.request;
+  survey.lists = request.policy != wire::LockPolicy::kCheck;
   for (const auto& [id, writer] : writers_) {
+    if (id == asker && !survey.lists) continue;
     survey.missing.insert(id);
-    Send(id, {.type = Type::kSurvey, .request = counter_});
+    Send(id, {.type = Type::kSurvey, .policy = request.policy, .request = counter_});
   }
 }
 
-void Arbiter::FinishSurveys() {
-  while (!surveys_.empty() && surveys_.begin()->second.missing.empty()) {
-    const Survey survey = std::move(surveys_.extract(surveys_.begin()).mapped());
+void Arbiter::SendEntries(const Survey& survey) {
     const auto entry_of = [&](const Owner& owner, LockItem item) {
       return wire::LockMessage{.type = Type::kEntry,
                                .session = owner.session.number,
@@ -140,6 +140,12 @@ void Arbiter::FinishSurveys() {
       entry.request = survey.request;
       Send(survey.asker, std::move(entry));
     }
+}
+
+void Arbiter::FinishSurveys() {
+  while (!surveys_.empty() && surveys_.begin()->second.missing.empty()) {
+    const Survey survey = std::move(surveys_.extract(surveys_.begin()).mapped());
+    if (survey.lists) SendEntries(survey);
     Send(survey.asker, {.type = Type::kAnswer, .request = survey.request});
   }
 }

@@ -13,12 +13,19 @@ using Type = wire::LockMessageType;
 
 void Client::Send(wire::LockMessage message) {
   if (!connected()) return;
+  release_due_ |= message.type == Type::kRelease || message.type == Type::kReleaseAll;
   outbox_.push_back(std::move(message));
-  if (outbox_.size() == 1) on_output_();
+  RequestOutput();
+}
+
+void Client::RequestOutput() {
+  if (!std::exchange(output_due_, true)) on_output_();
 }
 
 void Client::SendFor(const Owner& owner, wire::LockMessage message) {
-  owners_.at(owner.number).known = true;
+  OwnerState& state = owners_.at(owner.number);
+  state.known = true;
+  state.announced_last = message.type == Type::kCommitting;
   message.session = owner.session.number;
   message.owner = owner.number;
   Send(std::move(message));
@@ -30,6 +37,22 @@ Owner Client::Open(uint64_t session) {
   const Owner owner{{incarnation_, session != 0 ? session : kAboveAllPids + number}, number};
   owners_.emplace_hint(owners_.end(), number, OwnerState{owner});
   return owner;
+}
+
+bool Client::Covers(const Owner& owner, ByteView key, LockKind kind) const {
+  const auto covers = [&](const auto& held) {
+    return held.first == wire::LockedTable(key) &&
+           (wire::ConflictingKinds(kind) & ~wire::ConflictingKinds(held.second)) == 0;
+  };
+  return queues_.Covers(owner, key, kind) ||
+         (wire::IsWeakLock(kind) && std::ranges::any_of(owners_.at(owner.number).weak, covers));
+}
+
+// This needs no leader. If a strong lock was granted meanwhile, the log rejects the commit.
+std::optional<Version> Client::TryWeakLock(const Owner& owner, TableId table, LockKind kind) {
+  if (!wire::IsWeakLock(kind) || !knows_marks_ || marked_.contains(table)) return std::nullopt;
+  owners_.at(owner.number).weak.emplace_back(table, kind);
+  return unmarked_version_;
 }
 
 void Client::Acquire(const Owner& owner, LockRequest request,
@@ -47,11 +70,9 @@ void Client::Route(uint64_t id) {
   const LockRequest& request = pending.request;
   const LockItem& first = request.items[0];
   const TableId table = wire::LockedTable(first.key);
-  // This needs no leader. If a strong lock was granted meanwhile, the log rejects the commit.
-  if (wire::IsWeakLock(first.kind) && knows_marks_ && !marked_.contains(table) &&
-      request.policy != wire::LockPolicy::kAwaitOwners) {
-    queues_.Hold(pending.owner, first);
-    return Finish(id, {.version = unmarked_version_});
+  if (request.policy != wire::LockPolicy::kAwaitOwners) {
+    const std::optional<Version> version = TryWeakLock(pending.owner, table, first.kind);
+    if (version) return Finish(id, {.version = *version});
   }
   if (const auto delegation = delegated_.find(table);
       delegation != delegated_.end() && wire::IsRowLock(first.kind)) {
@@ -155,23 +176,49 @@ void Client::HoldRange(const Owner& owner, const LockItem& range) {
 }
 
 void Client::Release(const Owner& owner, const std::vector<LockItem>& items) {
-  for (const LockItem& item : items) queues_.Release(owner, item);
-  if (owners_.at(owner.number).known) SendFor(owner, {.type = Type::kRelease, .items = items});
+  OwnerState& state = owners_.at(owner.number);
+  for (const LockItem& item : items) {
+    queues_.Release(owner, item);
+    std::erase(state.weak, std::pair(wire::LockedTable(item.key), item.kind));
+  }
+  if (state.known) SendFor(owner, {.type = Type::kRelease, .items = items});
   Serve();
+}
+
+void Client::Committing(const Owner& owner, uint64_t sequence) {
+  OwnerState& state = owners_.at(owner.number);
+  if (!state.known || !welcomed()) return;
+  state.committing = sequence;
+  SendFor(owner, {.type = Type::kCommitting, .request = sequence});
 }
 
 void Client::Close(const Owner& owner, Version committed, bool complete) {
   Cancel(owner);
   if (committed) {
     if (!complete) forgotten_ = std::max(forgotten_, committed);
+    undelegated_ = std::max(undelegated_, committed);
     queues_.VisitOwner(owner, [&](const Owner&, ByteView key, LockKind kind) {
-      if (wire::IsRowLock(kind)) NoteCommit(key, kind, committed);
+      if (wire::IsRowLock(kind) && delegated_.contains(wire::LockedTable(key))) {
+        NoteCommit(key, kind, committed);
+      }
       return true;
     });
   }
   queues_.ReleaseAll(owner);
-  if (owners_.at(owner.number).known) SendFor(owner, {.type = Type::kReleaseAll});
-  owners_.erase(owner.number);
+  const auto state = owners_.extract(owner.number);
+  if (state.mapped().known && connected()) {
+    wire::LockMessage release{.type = Type::kReleaseAll,
+                              .session = owner.session.number,
+                              .owner = owner.number,
+                              .request = state.mapped().committing};
+    // The leader has released these with the verdict. The message only makes sure of that, and
+    // leaves with the next frame.
+    if (committed && state.mapped().announced_last) {
+      outbox_.push_back(std::move(release));
+    } else {
+      Send(std::move(release));
+    }
+  }
   Serve();
 }
 

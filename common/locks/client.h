@@ -43,16 +43,16 @@ struct LockAnswer {
 
 class Client {
  public:
-  // `on_output` is called when TakeFrame() begins to have something to return.
+  // `on_output` is called when TakeFrame() has something to return that should not wait.
   Client(Incarnation incarnation, std::function<void()> on_output)
       : incarnation_(incarnation), on_output_(std::move(on_output)) {}
 
   // ---- for transactions. Callbacks may run before the call returns, and must not call back.
   // Session 0 stands for a session of its own.
   Owner Open(uint64_t session);
-  bool Covers(const Owner& owner, ByteView key, LockKind kind) const {
-    return queues_.Covers(owner, key, kind);
-  }
+  bool Covers(const Owner& owner, ByteView key, LockKind kind) const;
+  // Takes a weak table lock if that needs no message, and returns the grant's version.
+  std::optional<Version> TryWeakLock(const Owner& owner, TableId table, LockKind kind);
   // Requires that the owner has no request. Unless the outcome is kGranted, it gets no item.
   void Acquire(const Owner& owner, LockRequest request, std::function<void(LockAnswer)> done);
   // Withdraws the owner's request, if it has one; `done` is not called.
@@ -60,6 +60,9 @@ class Client {
   // Takes a range (ranges.h) without a wait, whatever others hold in it.
   void HoldRange(const Owner& owner, const LockItem& range);
   void Release(const Owner& owner, const std::vector<LockItem>& items);
+  // Lets the leader release the owner's locks when this transaction commits. The owner must not ask
+  // for more, and is closed as usual.
+  void Committing(const Owner& owner, uint64_t sequence);
   // Releases all. `committed` is none after a rollback. `complete` says that the owner had locked
   // every row that it accessed.
   void Close(const Owner& owner, Version committed, bool complete);
@@ -70,10 +73,16 @@ class Client {
   // Returns the leader's version as last heard. A strong lock that conflicts with a lock granted
   // now commits before it or after the release, unless one of the two is lost.
   Version leader_version() const { return leader_version_; }
+  // Returns a version that covers past holders of strong locks, and every commit that was followed
+  // by AwaitWriters() on any writer.
+  Version catalog_version() const { return unmarked_version_; }
 
   // Asks for the kEntry and kAdvisoryEntry messages of the whole cluster.
   using Listed = std::function<void(std::vector<wire::LockMessage>)>;
   uint64_t List(Listed done);
+  // Calls `done`, without entries, once every other writer has heard the leader's present version or
+  // has been expelled for its silence. CancelList() withdraws it.
+  uint64_t AwaitWriters(Listed done);
   void CancelList(uint64_t list) { lists_.erase(list); }
 
   // ---- for the link to the leader
@@ -84,9 +93,10 @@ class Client {
   bool OnFrame(const wire::LockFrame& frame);
   void Tick(Milliseconds elapsed);
   std::optional<wire::LockFrame> TakeFrame();
-  // Returns whether the next frame releases a lock.
-  bool has_unsent_release() const;
+  // Returns whether the next frame releases a lock that the leader does not release by itself.
+  bool has_unsent_release() const { return release_due_; }
   bool connected() const { return state_ != State::kOffline; }
+  bool welcomed() const { return state_ == State::kWelcome; }
   // Returns for how long the leader has not been heard, and has not been granting.
   Milliseconds silence() const { return now_ - heard_; }
   Milliseconds outage() const { return now_ - served_; }
@@ -104,6 +114,11 @@ class Client {
     bool known = false;  // the leader may have an entry for it
     bool lost = false;
     uint64_t request = 0;  // its key in requests_
+    uint64_t committing = 0;  // the sequence that Committing() has announced
+    bool announced_last = false;  // the leader has heard nothing of it since
+    // Weak table locks that were granted here. Nobody waits for them, so they enter queues_ only
+    // when the leader asks for table locks.
+    std::vector<std::pair<TableId, LockKind>> weak = {};
   };
   struct Pending {
     Owner owner;
@@ -121,10 +136,12 @@ class Client {
   struct PendingList {
     Listed done;
     std::vector<wire::LockMessage> entries;
+    wire::LockPolicy policy = wire::LockPolicy::kWait;
   };
 
   // client.cc: requests
   void Send(wire::LockMessage message);
+  void RequestOutput();
   void SendFor(const Owner& owner, wire::LockMessage message);
   void Route(uint64_t id);
   void Advance(uint64_t id);
@@ -139,7 +156,9 @@ class Client {
   void OnMessage(const wire::LockMessage& message);
   void OnAnswer(const wire::LockMessage& message);
   void OnWelcome();
-  void OnSurvey(uint64_t survey);
+  void OnSurvey(const wire::LockMessage& survey);
+  uint64_t StartList(Listed done, wire::LockPolicy policy);
+  void EnterWeakLocks();
   void Reroute(const std::function<bool(const Pending&)>& which);
   void Declare(const std::function<void(const Queues::Visitor&)>& visit, TableId returned = {});
   void Return(TableId table);
@@ -150,6 +169,8 @@ class Client {
   State state_ = State::kOffline;
   uint64_t epoch_ = 0;
   std::vector<wire::LockMessage> outbox_;
+  bool output_due_ = false;  // on_output_ was called for what is in the outbox
+  bool release_due_ = false;
   Milliseconds now_{};
   Milliseconds heard_{};
   Milliseconds served_{};
@@ -170,10 +191,11 @@ class Client {
 
   // The newest commit of this writer under each row lock mode, by the key's hash. It answers for
   // delegated tables what the certifier answers for others. Commits up to forgotten_ may be
-  // missing.
+  // missing, and so may those up to undelegated_ in tables that were not delegated then.
   std::unordered_map<uint64_t, std::array<Version, 4>> commits_;
   std::deque<std::pair<Version, uint64_t>> noted_;
   Version forgotten_;
+  Version undelegated_;
 };
 
 }  // namespace borealis::locks

@@ -9,14 +9,17 @@ namespace borealis::locks {
 using Type = wire::LockMessageType;
 
 std::optional<wire::LockFrame> Client::TakeFrame() {
+  output_due_ = release_due_ = false;
   if (outbox_.empty()) return std::nullopt;
   return wire::LockFrame{incarnation_, epoch_, {}, {}, std::exchange(outbox_, {})};
 }
 
-bool Client::has_unsent_release() const {
-  return std::ranges::any_of(outbox_, [](const wire::LockMessage& message) {
-    return message.type == Type::kRelease || message.type == Type::kReleaseAll;
-  });
+void Client::EnterWeakLocks() {
+  for (auto& [number, state] : owners_) {
+    for (const auto& [table, kind] : std::exchange(state.weak, {})) {
+      queues_.Hold(state.owner, {wire::TableLockKey(table), kind});
+    }
+  }
 }
 
 void Client::Declare(const std::function<void(const Queues::Visitor&)>& visit, TableId returned) {
@@ -36,6 +39,7 @@ void Client::Connect() {
   ++epoch_;
   heard_ = now_;
   Send({.type = Type::kHello});
+  EnterWeakLocks();
   Declare([this](const Queues::Visitor& visit) {
     for (const auto& [number, state] : owners_) queues_.VisitOwner(state.owner, visit);
   });
@@ -45,6 +49,7 @@ void Client::Connect() {
 void Client::Disconnect() {
   state_ = State::kOffline;
   outbox_.clear();
+  release_due_ = false;
   delegated_.clear();
   for (auto& [id, pending] : requests_) Withdraw(&pending);
 }
@@ -68,16 +73,18 @@ bool Client::OnFrame(const wire::LockFrame& frame) {
   }
   heard_ = now_;
   leader_version_ = std::max(leader_version_, frame.version);
-  bool welcomed = false;
+  bool has_welcome = false;
   for (const wire::LockMessage& message : frame.messages) {
-    welcomed |= message.type == Type::kWelcome;
+    has_welcome |= message.type == Type::kWelcome;
     OnMessage(message);
   }
   if (state_ == State::kWelcome) served_ = now_;
   // The marks follow the welcome in its frame.
-  if (welcomed) {
+  if (has_welcome) {
     Reroute([](const Pending& pending) { return pending.place == Place::kUnsent; });
-    for (const auto& [id, list] : lists_) Send({.type = Type::kList, .request = id});
+    for (const auto& [id, list] : lists_) {
+ Send({.type = Type::kList, .policy = list.policy, .request = id});
+}
   }
   return true;
 }
@@ -98,7 +105,7 @@ void Client::OnMessage(const wire::LockMessage& message) {
   } else if (type == Type::kAnswer) {
     OnAnswer(message);
   } else if (type == Type::kDelegate) {
-    delegated_[table] = {leader_version_, now_};
+    delegated_[table] = {std::max(leader_version_, undelegated_), now_};
     Reroute([&](const Pending& pending) {
       const LockItem& item = pending.request.items[0];
       return wire::IsRowLock(item.kind) && wire::LockedTable(item.key) == table;
@@ -107,6 +114,7 @@ void Client::OnMessage(const wire::LockMessage& message) {
     Return(table);
   } else if (type == Type::kMark) {
     marked_.insert(table);
+    EnterWeakLocks();
     Declare([&](const auto& visit) { queues_.VisitKey(wire::TableLockKey(table), visit); });
     Send({.type = Type::kReported, .table = table});
   } else if (type == Type::kUnmark) {
@@ -119,7 +127,7 @@ void Client::OnMessage(const wire::LockMessage& message) {
   } else if (type == Type::kLost && owners_.contains(message.owner)) {
     owners_.at(message.owner).lost = true;
   } else if (type == Type::kSurvey) {
-    OnSurvey(message.request);
+    OnSurvey(message);
   } else if ((type == Type::kEntry || type == Type::kAdvisoryEntry) &&
              lists_.contains(message.request) && message.items.size() == 1) {
     lists_.at(message.request).entries.push_back(message);
@@ -172,17 +180,30 @@ void Client::ReturnTablesWaitedFor(Milliseconds wait) {
   for (const TableId table : tables) Return(table);
 }
 
-void Client::OnSurvey(uint64_t survey) {
-  ReturnTablesWaitedFor(Milliseconds(0));
-  Declare([this](const auto& visit) { queues_.VisitTableLocks(visit); });
-  Send({.type = Type::kSurveyed, .request = survey});
+void Client::OnSurvey(const wire::LockMessage& survey) {
+  if (survey.policy == wire::LockPolicy::kCheck) {
+    unmarked_version_ = leader_version_;
+  } else {
+    ReturnTablesWaitedFor(Milliseconds(0));
+    EnterWeakLocks();
+    Declare([this](const auto& visit) { queues_.VisitTableLocks(visit); });
+  }
+  Send({.type = Type::kSurveyed, .request = survey.request});
+}
+
+uint64_t Client::StartList(Listed done, wire::LockPolicy policy) {
+  const uint64_t id = ++counter_;
+  lists_[id] = {std::move(done), {}, policy};
+  if (welcomed()) Send({.type = Type::kList, .policy = policy, .request = id});
+  return id;
 }
 
 uint64_t Client::List(Listed done) {
-  const uint64_t id = ++counter_;
-  lists_[id].done = std::move(done);
-  if (state_ == State::kWelcome) Send({.type = Type::kList, .request = id});
-  return id;
+  return StartList(std::move(done), wire::LockPolicy::kWait);
+}
+
+uint64_t Client::AwaitWriters(Listed done) {
+  return StartList(std::move(done), wire::LockPolicy::kCheck);
 }
 
 void Client::Tick(Milliseconds elapsed) {
@@ -190,6 +211,7 @@ void Client::Tick(Milliseconds elapsed) {
   constexpr Milliseconds kLocalWaitMax{100};
   constexpr Milliseconds kDelegationIdleMax{60'000};
   now_ += elapsed;
+  if (!outbox_.empty()) RequestOutput();
   if (!MutantIs(Mutant::kLocalWaitsHidden)) ReturnTablesWaitedFor(kLocalWaitMax);
   if (now_ - pinged_ < kPingInterval) return;
   pinged_ = now_;

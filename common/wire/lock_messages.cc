@@ -79,7 +79,7 @@ bool IsValidLockRequest(const std::vector<LockItem>& items) {
 
 LockMessage ReadLockMessage(ByteReader* in) {
   LockMessage message;
-  message.type = ReadLockEnum(in, LockMessageType::kHello, LockMessageType::kPong);
+  message.type = ReadLockEnum(in, LockMessageType::kHello, LockMessageType::kCommitting);
   message.policy = ReadLockEnum(in, LockPolicy::kWait, LockPolicy::kAwaitOwners);
   message.outcome = ReadLockEnum(in, LockOutcome::kGranted, LockOutcome::kDeadlock);
   message.session = in->U64();
@@ -117,7 +117,9 @@ Bytes TableLockKey(TableId table) {
 }
 
 Bytes EncodeLockFrame(const LockFrame& frame) {
+  constexpr size_t kUsualMessageBytes = 96;
   Bytes out;
+  out.reserve((frame.messages.size() + 1) * kUsualMessageBytes);
   PutU64(&out, frame.incarnation.value());
   PutU64(&out, frame.epoch);
   PutU64(&out, frame.version.value());

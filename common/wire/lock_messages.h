@@ -85,11 +85,11 @@ enum class LockMessageType : uint8_t {
   kAcquire,     // items of one table, in order; `version` is the snapshot, or none
   kCancel,      // the owner stops waiting
   kRelease,     // the items
-  kReleaseAll,  // of the owner
+  kReleaseAll,  // of the owner; `request` is that of its kCommitting, if it sent one
   kReturn,      // gives up the delegation of `table`; follows the declarations of its row locks
   kReported,    // answers kMark; follows the declarations of the table's locks
   kPing,
-  kList,      // asks for the table locks and the waits of all writers
+  kList,      // asks for the table locks and the waits of all writers; with kCheck, only for an answer
   kSurveyed,  // answers kSurvey; follows the declarations
   // From the leader.
   kWelcome,        // the epoch is in force; earlier marks are void
@@ -102,10 +102,12 @@ enum class LockMessageType : uint8_t {
   kRowsInUse,      // optimistic commits to `table` must take row locks
   kRowsUnused,     // no longer
   kLost,           // a declared table lock of the owner conflicts with one that was granted
-  kSurvey,         // asks for all table locks and all waits
+  kSurvey,         // asks for all table locks and all waits; with kCheck, for none
   kEntry,          // one line of the answer to kList
   kAdvisoryEntry,  // the same; the key is the lock's object, the mode kTableShare or kExclusive
   kPong,
+  // From a writer.
+  kCommitting,  // the owner's locks end when the transaction with sequence `request` commits
 };
 
 struct LockMessage {

@@ -8,6 +8,11 @@ namespace {
 
 constexpr locks::Milliseconds kLockTick{25};
 
+bool ReportsChange(const wire::LockMessage& message) {
+  return message.type == wire::LockMessageType::kAnswer &&
+         message.outcome == wire::LockOutcome::kGranted && !message.items.empty();
+}
+
 }  // namespace
 
 LockService::LockService(env::Loop& loop, replica::Replica& replica, obs::Registry& metrics,
@@ -63,6 +68,16 @@ Status LockService::OnFrame(uint64_t connection, ByteView payload) {
   return Status::Ok();
 }
 
+void LockService::OnEntry(const apply::CertifiedEntry& entry) {
+  if (arbiter_ == nullptr || replica_.leading_machine() == nullptr || term_ != replica_.term()) {
+    return;
+  }
+  for (const apply::AcceptedRequest& accepted : entry.accepted) {
+    arbiter_->OnCommitted(accepted.request.txn_id());
+  }
+  Flush();
+}
+
 void LockService::Tick() {
   timer_ = env::TimerId::kNone;
   if (!FollowLeadership()) return;
@@ -81,6 +96,8 @@ void LockService::Tick() {
 void LockService::Flush() {
   for (wire::LockFrame& frame : arbiter_->TakeFrames()) {
     frame.leader = replica_.leader();
+    // A statement whose row has changed runs again as soon as its writer's stream has that commit.
+    if (std::ranges::any_of(frame.messages, ReportsChange)) replica_.SendNotices();
     const auto route = routes_.find(frame.incarnation);
     if (route != routes_.end()) send_(route->second.connection, wire::EncodeLockFrame(frame));
   }
@@ -88,6 +105,11 @@ void LockService::Flush() {
 
 std::vector<Incarnation> LockService::LiveWriters() const {
   return replica_.leading_machine()->verdict_table().Live();
+}
+
+bool LockService::HasCommitted(const TxnId& txn) const {
+  const std::optional<wire::Verdict> verdict = replica_.leading_machine()->KnownVerdict(txn);
+  return verdict && verdict->kind == wire::VerdictKind::kAccepted;
 }
 
 std::optional<locks::LogView::Change> LockService::ChangedBy(const wire::LockItem& item,

@@ -27,6 +27,8 @@ class LockService final : private locks::LogView {
 
   // Takes the payload of a kLockRequests frame. Fails with kCorruption if it is malformed.
   Status OnFrame(uint64_t connection, ByteView payload);
+  // Releases the locks of the transactions that the entry has committed.
+  void OnEntry(const apply::CertifiedEntry& entry);
 
  private:
   // Starts or ends the arbiter with the leadership, and returns whether there is one.
@@ -37,6 +39,7 @@ class LockService final : private locks::LogView {
 
   Version version() const override { return replica_.certified_version(); }
   std::vector<Incarnation> LiveWriters() const override;
+  bool HasCommitted(const TxnId& txn) const override;
   std::optional<Change> ChangedBy(const wire::LockItem& item, Version base) override;
   std::vector<locks::Session> AdvisoryBlockers(const locks::Session& session) const override;
   std::vector<wire::LockMessage> AdvisoryLocks() const override;

@@ -34,9 +34,9 @@ bool Database::RowsChangedAfter(TableId table, Version since) const {
   return false;
 }
 
-Version Database::Commit(Incarnation writer, const wire::RequestBuilder& request) {
-  if (!live.contains(writer)) return {};
-  const Bytes bytes = request.Finish({writer, 1}, 0);
+Version Database::Commit(const TxnId& txn, const wire::RequestBuilder& request) {
+  if (!live.contains(txn.incarnation)) return {};
+  const Bytes bytes = request.Finish(txn, 0);
   const auto view = wire::RequestView::Parse(bytes);
   BOREALIS_CHECK(view.ok());
   const std::vector<wire::Access> all = view->Decode();
@@ -47,12 +47,14 @@ Version Database::Commit(Incarnation writer, const wire::RequestBuilder& request
                         static_cast<certifier::Kind>(a.kind), static_cast<certifier::Op>(a.op),
                         a.base_version, a.key, a.end});
   }
-  const certifier::Decision decision = certifier_.Certify({writer, 1}, accesses);
+  const certifier::Decision decision = certifier_.Certify(txn, accesses);
   if (decision.outcome != certifier::Outcome::kAccepted) return {};
   for (const wire::Access& a : all) {
     if (a.op == wire::Op::kPut) values_[Bytes(a.key)][decision.version] = GetU64(a.value.data());
   }
   CheckIndexes();
+  committed_.insert(txn);
+  on_committed(txn);
   return decision.version;
 }
 

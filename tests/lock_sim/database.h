@@ -1,9 +1,11 @@
 // The log and the store of the lock simulator: the real certifier over a map of versioned numbers.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 #include "common/locks/arbiter.h"
@@ -30,7 +32,7 @@ class Database final : public locks::LogView {
 
   uint64_t Read(ByteView key, Version snapshot) const;
   // Returns the commit's version, or none if it was rejected.
-  Version Commit(Incarnation writer, const wire::RequestBuilder& request);
+  Version Commit(const TxnId& txn, const wire::RequestBuilder& request);
   // Returns whether a row of the table has changed after that version.
   bool RowsChangedAfter(TableId table, Version version) const;
 
@@ -41,11 +43,13 @@ class Database final : public locks::LogView {
 
   Version version() const override { return certifier_.version(); }
   std::vector<Incarnation> LiveWriters() const override { return {live.begin(), live.end()}; }
+  bool HasCommitted(const TxnId& txn) const override { return committed_.contains(txn); }
   std::optional<Change> ChangedBy(const wire::LockItem& item, Version base) override;
   std::vector<locks::Session> AdvisoryBlockers(const locks::Session&) const override { return {}; }
   std::vector<wire::LockMessage> AdvisoryLocks() const override { return {}; }
 
   std::set<Incarnation> live;
+  std::function<void(const TxnId&)> on_committed;
   std::string report;
   // Whether the faults are mild enough that no lock may be lost.
   bool keeps_locks = true;
@@ -57,6 +61,7 @@ class Database final : public locks::LogView {
   void CheckIndexes();
 
   certifier::Certifier certifier_;
+  std::unordered_set<TxnId> committed_;
   std::map<Bytes, std::map<Version, uint64_t>, std::less<>> values_;
 };
 

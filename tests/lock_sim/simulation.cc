@@ -50,6 +50,9 @@ class World {
  public:
   explicit World(uint64_t seed) : random_(seed), latency_ms_(1 + Draw(20)) {
     database_.keeps_locks = seed % 2 == 0;
+    database_.on_committed = [this](const TxnId& txn) {
+      if (arbiter_ != nullptr) arbiter_->OnCommitted(txn);
+    };
     for (Writer& writer : writers_) Start(&writer);
   }
 

@@ -26,6 +26,9 @@ Transaction::Transaction(Database* database, locks::Client* client, env::Random*
   } else {
     PlanUpdates();
   }
+  // The announcement reaches the leader before the commit, or after it.
+  steps_.emplace_back([this] { client_->Committing(owner_, owner_.number); });
+  for (uint64_t pause = random_->Uniform(3); pause > 0; --pause) steps_.emplace_back([] {});
   steps_.emplace_back([this] { Commit(); });
 }
 
@@ -210,11 +213,12 @@ void Transaction::Commit() {
         wire::IsStrongLock(lock.kind) && database_->RowsChangedAfter(lock.table, lock.granted);
   }
   if (!client_->IsLost(owner_))
-    committed_ = database_->Commit(owner_.session.incarnation, request_);
+    committed_ = database_->Commit({owner_.session.incarnation, owner_.number}, request_);
   if (!committed_) {
     if (database_->keeps_locks && !optimistic_) database_->Report("needless_abort");
     return;
   }
+  ForgetGrants([](const Bytes&, LockKind) { return true; });
   if (overrun) database_->Report("table_lock");
   for (const Bytes& key : incremented_) {
     if (++database_->increments[key] != database_->Read(key, committed_)) {
