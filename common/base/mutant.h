@@ -39,6 +39,9 @@ enum class Mutant : uint8_t {
   kDelegateTrustsOldSnapshot,
   kLocalWaitsHidden,
   kTableLocksNotCertified,
+  kLeaseUsedAfterEnd,
+  kCommitIgnoresHolders,
+  kNewLeaderIgnoresLeases,
 };
 
 #ifdef BOREALIS_MUTANTS

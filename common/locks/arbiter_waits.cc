@@ -115,31 +115,31 @@ void Arbiter::StartSurvey(Incarnation asker, const wire::LockMessage& request) {
 }
 
 void Arbiter::SendEntries(const Survey& survey) {
-    const auto entry_of = [&](const Owner& owner, LockItem item) {
-      return wire::LockMessage{.type = Type::kEntry,
-                               .session = owner.session.number,
-                               .owner = owner.number,
-                               .request = survey.request,
-                               .incarnation = owner.session.incarnation,
-                               .items = {std::move(item)}};
-    };
-    queues_.VisitTableLocks([&](const Owner& owner, ByteView key, LockKind kind) {
-      Send(survey.asker, entry_of(owner, {Bytes(key), kind}));
-      return true;
-    });
-    for (const auto& [owner, request] : requests_) {
-      wire::LockMessage entry = entry_of(owner, request.message.items[request.next]);
-      entry.outcome = wire::LockOutcome::kBusy;
-      entry.milliseconds = static_cast<uint32_t>((now_ - request.since).count());
-      for (const Queues::Blocker& blocker : queues_.BlockersOf(owner)) {
-        entry.sessions.push_back(blocker.owner.session.number);
-      }
-      Send(survey.asker, std::move(entry));
+  const auto entry_of = [&](const Owner& owner, LockItem item) {
+    return wire::LockMessage{.type = Type::kEntry,
+                             .session = owner.session.number,
+                             .owner = owner.number,
+                             .request = survey.request,
+                             .incarnation = owner.session.incarnation,
+                             .items = {std::move(item)}};
+  };
+  queues_.VisitTableLocks([&](const Owner& owner, ByteView key, LockKind kind) {
+    Send(survey.asker, entry_of(owner, {Bytes(key), kind}));
+    return true;
+  });
+  for (const auto& [owner, request] : requests_) {
+    wire::LockMessage entry = entry_of(owner, request.message.items[request.next]);
+    entry.outcome = wire::LockOutcome::kBusy;
+    entry.milliseconds = static_cast<uint32_t>((now_ - request.since).count());
+    for (const Queues::Blocker& blocker : queues_.BlockersOf(owner)) {
+      entry.sessions.push_back(blocker.owner.session.number);
     }
-    for (wire::LockMessage& entry : log_->AdvisoryLocks()) {
-      entry.request = survey.request;
-      Send(survey.asker, std::move(entry));
-    }
+    Send(survey.asker, std::move(entry));
+  }
+  for (wire::LockMessage& entry : log_->AdvisoryLocks()) {
+    entry.request = survey.request;
+    Send(survey.asker, std::move(entry));
+  }
 }
 
 void Arbiter::FinishSurveys() {

@@ -80,8 +80,8 @@ class Client {
   // Asks for the kEntry and kAdvisoryEntry messages of the whole cluster.
   using Listed = std::function<void(std::vector<wire::LockMessage>)>;
   uint64_t List(Listed done);
-  // Calls `done`, without entries, once every other writer has heard the leader's present version or
-  // has been expelled for its silence. CancelList() withdraws it.
+  // Calls `done`, without entries, once every other writer has heard the leader's present version
+  // or has been expelled for its silence. CancelList() withdraws it.
   uint64_t AwaitWriters(Listed done);
   void CancelList(uint64_t list) { lists_.erase(list); }
 
@@ -113,8 +113,8 @@ class Client {
     Owner owner;
     bool known = false;  // the leader may have an entry for it
     bool lost = false;
-    uint64_t request = 0;  // its key in requests_
-    uint64_t committing = 0;  // the sequence that Committing() has announced
+    uint64_t request = 0;         // its key in requests_
+    uint64_t committing = 0;      // the sequence that Committing() has announced
     bool announced_last = false;  // the leader has heard nothing of it since
     // Weak table locks that were granted here. Nobody waits for them, so they enter queues_ only
     // when the leader asks for table locks.

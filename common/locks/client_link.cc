@@ -83,8 +83,8 @@ bool Client::OnFrame(const wire::LockFrame& frame) {
   if (has_welcome) {
     Reroute([](const Pending& pending) { return pending.place == Place::kUnsent; });
     for (const auto& [id, list] : lists_) {
- Send({.type = Type::kList, .policy = list.policy, .request = id});
-}
+      Send({.type = Type::kList, .policy = list.policy, .request = id});
+    }
   }
   return true;
 }

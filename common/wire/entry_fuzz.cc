@@ -2,6 +2,7 @@
 #include "common/base/check.h"
 #include "common/testing/fuzz/fuzz.h"
 #include "common/wire/keys.h"
+#include "common/wire/leases.h"
 #include "common/wire/log_entry.h"
 #include "common/wire/request.h"
 
@@ -64,6 +65,8 @@ void Entry(ByteView input) {
       return RoundTrip(body, DecodeResolve, EncodeResolve);
     case EntryType::kIncarnation:
       return RoundTrip(body, DecodeIncarnation, EncodeIncarnation);
+    case EntryType::kReadLeases:
+      return RoundTrip(body, DecodeReadLeases, EncodeReadLeases);
     case EntryType::kOldestBase:
     case EntryType::kHorizon:
       return RoundTrip(body, DecodeHorizon, EncodeHorizon);

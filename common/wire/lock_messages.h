@@ -89,7 +89,7 @@ enum class LockMessageType : uint8_t {
   kReturn,      // gives up the delegation of `table`; follows the declarations of its row locks
   kReported,    // answers kMark; follows the declarations of the table's locks
   kPing,
-  kList,      // asks for the table locks and the waits of all writers; with kCheck, only for an answer
+  kList,  // asks for the table locks and the waits of all writers; with kCheck, only for an answer
   kSurveyed,  // answers kSurvey; follows the declarations
   // From the leader.
   kWelcome,        // the epoch is in force; earlier marks are void

@@ -53,6 +53,8 @@ std::string_view EntryTypeName(EntryType type) {
       return "hold";
     case EntryType::kOldestBase:
       return "oldest_base";
+    case EntryType::kReadLeases:
+      return "read_leases";
   }
   return kUnknownTypeName;
 }

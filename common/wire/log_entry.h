@@ -43,6 +43,7 @@ enum class EntryType : uint8_t {
   kLevel = 12,
   kHold = 17,        // history.h
   kOldestBase = 18,  // with the body of a Horizon entry
+  kReadLeases = 19,  // leases.h
 };
 
 std::string_view EntryTypeName(EntryType type);

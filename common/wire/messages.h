@@ -68,6 +68,9 @@ enum class FrameType : uint8_t {
   kHistoryReply = 64,
   kHold = 65,
   kHoldReply = 66,
+  // leases.h; one way each
+  kLeaseMessage = 71,
+  kLeaseNotice = 72,
 };
 
 // What the state machine decided about one transaction, or why nothing was decided.

@@ -4,6 +4,7 @@
 #include "common/base/checksum.h"
 #include "common/testing/fuzz/fuzz.h"
 #include "common/wire/health.h"
+#include "common/wire/leases.h"
 #include "common/wire/lock_messages.h"
 #include "common/wire/messages.h"
 #include "common/wire/peers.h"
@@ -59,6 +60,8 @@ void FuzzOne(ByteView input) {
   const uint8_t decoder = static_cast<uint8_t>(input[0]) % 22;
   input.remove_prefix(1);
   RoundTrip(input, DecodeLockFrame, EncodeLockFrame);
+  RoundTrip(input, DecodeLeaseMessage, EncodeLeaseMessage);
+  RoundTrip(input, DecodeLeaseNotice, EncodeLeaseNotice);
   switch (decoder) {
     case 0:
       return RoundTrip(input, DecodeVerdict, EncodeOne);

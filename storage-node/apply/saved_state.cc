@@ -29,6 +29,7 @@ enum Section : uint32_t {
   kHolds = 8,
   kRetained = 13,
   kFeed = 14,
+  kReadLeases = 19,  // empty; present while they are allowed
 };
 constexpr uint32_t kRequiredSections = 5;
 
@@ -91,6 +92,7 @@ Bytes StateMachine::Save() const {
   if (feed_end_ != wire::kFirstLsn) {
     state.Add(kFeed, [&](Bytes* out) { PutU64(out, feed_end_.value()); });
   }
+  if (read_leases_) state.Add(kReadLeases, [](Bytes*) {});
   return state.Finish(kFormatLevel2, index_);
 }
 
@@ -178,6 +180,10 @@ Status StateMachine::LoadSection(uint32_t tag, ByteView bytes) {
   }
   if (tag == kFeed && bytes.size() == sizeof(uint64_t) && level_ >= wire::kLevel2) {
     feed_end_ = wire::Lsn(GetU64(bytes.data()));
+    return Status::Ok();
+  }
+  if (tag == kReadLeases && bytes.empty() && level_ >= wire::kLevel2) {
+    read_leases_ = true;
     return Status::Ok();
   }
   if (tag == kWindow) {

@@ -7,6 +7,7 @@
 #include "storage-node/apply/state_machine.h"
 
 #include "common/base/mutant.h"
+#include "common/wire/leases.h"
 #include "common/wire/log_entry.h"
 #include "storage-node/apply/verdict_of.h"
 #include "storage-node/certifier/retained_records.h"
@@ -138,6 +139,10 @@ Status StateMachine::Dispatch(ByteView payload, StoredReader* stored, CertifiedE
       return HorizonEntry(view.body);
     case wire::EntryType::kOldestBase:
       return OldestBaseEntry(view.body);
+    case wire::EntryType::kReadLeases: {
+      ASSIGN_OR_RETURN(read_leases_, wire::DecodeReadLeases(view.body));
+      return Status::Ok();
+    }
     case wire::EntryType::kHold:
       return HoldEntry(view.body, decided);
     case wire::EntryType::kVerdictWatermark: {

@@ -120,6 +120,8 @@ class StateMachine {
   Version version() const { return certifier_.version(); }
   Version horizon() const { return horizon_; }
   uint32_t level() const { return level_; }
+  // Returns whether a leader may grant read leases (docs/design/read-leases.md).
+  bool read_leases() const { return read_leases_; }
   uint64_t verdict_hash() const { return hash_.value(); }
   wire::LogMark mark() const;
   const Timeline& timeline() const { return timeline_; }
@@ -175,6 +177,7 @@ class StateMachine {
   wire::Lsn feed_end_ = wire::kFirstLsn;
   uint32_t level_ = 1;
   uint32_t level_max_;
+  bool read_leases_ = false;
   Version loaded_version_;  // while loading
   certifier::VerdictHash hash_;
   std::unique_ptr<WindowLog> window_;             // when recording

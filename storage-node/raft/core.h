@@ -29,6 +29,8 @@ class Raft::Impl {
   Status OnSnapshotInstalled(const SnapshotMeta& meta);
   const std::optional<SnapshotWanted>& snapshot_wanted() const { return snapshot_wanted_; }
   Status ReadIndex(uint64_t context);
+  void WidenReads();
+  void SetCommitLimit(std::optional<LogIndex> limit);
   Status TransferLeadership(MemberId target);
   Status Campaign();
   bool HasReady() const;
@@ -63,6 +65,8 @@ class Raft::Impl {
     uint64_t round;
     LogIndex index;
     std::vector<PendingRead> reads;
+    bool wide = false;  // all voters were asked
+    bool late = false;  // see WidenReads
   };
   struct Memory {
     PeerMemory seen;
@@ -158,6 +162,7 @@ class Raft::Impl {
   void HandleReadIndex(const Message& message);
   void HandleReadIndexResponse(const Message& message);
   void StartReadRound();
+  void AskForConfirmation(bool prompt);
   void ConfirmReads();
   void AnswerRead(const PendingRead& read, LogIndex index);
   void AbortReads();
@@ -211,6 +216,8 @@ class Raft::Impl {
   std::vector<PendingRead> open_reads_;
   std::deque<ReadRound> closed_reads_;  // rounds rise
   size_t closed_read_count_ = 0;
+  int wide_rounds_ = 0;  // so many more ask all voters at once
+  std::optional<LogIndex> commit_limit_;
 
   // Pacing. The log's end and the commit index are those at the last SendHeldBack.
   bool feeding_ = false;

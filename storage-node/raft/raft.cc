@@ -54,6 +54,12 @@ const std::optional<SnapshotWanted>& Raft::snapshot_wanted() const {
 Status Raft::ReadIndex(uint64_t context) {
   return impl_->ReadIndex(context);
 }
+void Raft::WidenReads() {
+  impl_->WidenReads();
+}
+void Raft::SetCommitLimit(std::optional<LogIndex> limit) {
+  impl_->SetCommitLimit(limit);
+}
 Status Raft::TransferLeadership(MemberId target) {
   return impl_->TransferLeadership(target);
 }

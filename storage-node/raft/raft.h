@@ -278,6 +278,13 @@ class Raft {
   // come: the caller keeps a deadline. kNotLeader without a known leader, kResourceExhausted beyond
   // pending_reads_max.
   Status ReadIndex(uint64_t context);
+  // A round asks only the prompt peers (Options::hold_back). This makes the rounds in flight ask
+  // the other voters as well; the owner calls it when a read has waited for too long.
+  void WidenReads();
+
+  // Keeps a leader from committing beyond `limit`, whatever a quorum has; none lifts that. The
+  // limit stays until it is set again.
+  void SetCommitLimit(std::optional<LogIndex> limit);
 
   // Leader only: hands leadership to a voter that has caught up, or gives up after an election
   // timeout; proposals are refused meanwhile. kNotLeader, kInvalidArgument for a non-voter or

@@ -7,6 +7,9 @@
 // the round is closed with the reads that are open then. While a round is on its way, later reads
 // wait for the next, which starts as soon as the last is confirmed, or earlier when appends leave
 // anyway. A lost round is confirmed by any later one; the heartbeats on ticks carry the latest.
+//
+// A round asks only the prompt peers, which make a quorum, and the others when it is late. Who is
+// asked does not matter for safety: a whole quorum has to answer.
 #include <algorithm>
 #include <utility>
 
@@ -14,6 +17,12 @@
 #include "storage-node/raft/core.h"
 
 namespace borealis::raft {
+namespace {
+
+// After a prompt peer was overtaken in a late round, so many rounds do not count on it.
+constexpr int kWideRounds = 64;
+
+}  // namespace
 
 Status Raft::Impl::ReadIndex(uint64_t context) {
   if (!leader_) return Status(Code::kNotLeader, "no leader is known");
@@ -47,8 +56,25 @@ void Raft::Impl::HandleReadIndexResponse(const Message& m) {
   reads_.push_back({m.context, m.index});
 }
 
+void Raft::Impl::WidenReads() {
+  if (closed_reads_.empty() || closed_reads_.back().wide) return;
+  closed_reads_.back().late = true;
+  send_wanted_ = true;
+}
+
+void Raft::Impl::AskForConfirmation(bool prompt) {
+  for (auto& [id, progress] : progress_) {
+    if (progress.prompt != prompt || !IsVoter(config(), id) || HasLeavingTo(id)) continue;
+    SendPosition(MessageType::kHeartbeat, id, &progress);
+  }
+}
+
 // Called by TakeReady once all other messages to peers are there; see the file's comment.
 void Raft::Impl::StartReadRound() {
+  if (!closed_reads_.empty() && closed_reads_.back().late &&
+      !std::exchange(closed_reads_.back().wide, true)) {
+    AskForConfirmation(/*prompt=*/false);
+  }
   bool own_term_committed = commit_ >= term_start_;
   if (open_reads_.empty() || !own_term_committed) return;
   auto leaving = [this](MemberId id) {
@@ -69,11 +95,11 @@ void Raft::Impl::StartReadRound() {
   closed_read_count_ += open_reads_.size();
   closed_reads_.push_back({read_round_, commit_, std::move(open_reads_)});
   open_reads_.clear();
-  if (!covered) {
-    for (auto& [id, progress] : progress_) {
-      if (IsVoter(config(), id) && !HasLeavingTo(id))
-        SendPosition(MessageType::kHeartbeat, id, &progress);
-    }
+  if (!covered) AskForConfirmation(/*prompt=*/true);
+  if (wide_rounds_ > 0) {
+    --wide_rounds_;
+    closed_reads_.back().wide = true;
+    AskForConfirmation(/*prompt=*/false);
   }
   ConfirmReads();  // a group of one
 }
@@ -85,6 +111,10 @@ void Raft::Impl::ConfirmReads() {
   });
   while (!closed_reads_.empty() && closed_reads_.front().round <= confirmed) {
     ReadRound& round = closed_reads_.front();
+    const auto was_overtaken = [&round](const auto& peer) {
+      return peer.second.prompt && peer.second.acked_round < round.round;
+    };
+    if (round.late && std::ranges::any_of(progress_, was_overtaken)) wide_rounds_ = kWideRounds;
     for (const PendingRead& read : round.reads) AnswerRead(read, round.index);
     closed_read_count_ -= round.reads.size();
     closed_reads_.pop_front();

@@ -97,9 +97,13 @@ void Raft::Impl::MaybeCommit() {
     const Progress& progress = progress_.at(id);
     return progress.lost_match ? 0 : progress.match.value();
   });
-  LogIndex index(reached);
+  const LogIndex index = std::min(LogIndex(reached), commit_limit_.value_or(LogIndex(reached)));
   const bool own_term = index >= term_start_ || MutantIs(Mutant::kOlderTermCommitted);
   if (index > commit_ && own_term) AdvanceCommit(index);
+}
+
+void Raft::Impl::SetCommitLimit(std::optional<LogIndex> limit) {
+  if (std::exchange(commit_limit_, limit) != limit && role_ == Role::kLeader) MaybeCommit();
 }
 
 void Raft::Impl::AdvanceCommit(LogIndex commit) {

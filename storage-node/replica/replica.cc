@@ -113,6 +113,7 @@ void Replica::Tick() {
   if (!switch_to_) raft_->Tick();
   TickReaders();
   TickHandOver();
+  TickLeases();
   TickGroup();
   lock_watches_.Expire(env_.loop->clock().Monotonic());
   PollSnapshots();
@@ -135,10 +136,13 @@ void Replica::SchedulePump() {
 void Replica::Pump() {
   if (switch_to_) return TrySwitch();
   ProposeQueued();
+  NotifyLeaseHolders();  // now, so that the notices leave before this member syncs
   while (raft_->HasReady()) OnReady(raft_->TakeReady());
   ScheduleHeldBack();
   handing_to_ = raft_->transfer_target();
   AnswerReads();
+  WatchReads();
+  NotifyLeaseHolders();
 #if !BOREALIS_PLANT_ACK_BEFORE_QUORUM
   // Decisions have made room for more.
   if (MayPropose() && proposals_.ready()) SchedulePump();
@@ -233,6 +237,7 @@ void Replica::OnSoftState(const raft::SoftState& state) {
   if (same_life) return;
   hash_votes_.Clear();
   own_term_certified_ = false;
+  ResetLeases();
   if (state.role == raft::Role::kLeader && handed_over_ticks_ > 0) {
     // It came back: indexes of then may be given again, so nothing old may wait.
     handed_over_ticks_ = 0;

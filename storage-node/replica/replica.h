@@ -27,6 +27,7 @@
 #include "common/env/net.h"
 #include "common/env/random.h"
 #include "common/env/thread.h"
+#include "common/leases/grantor.h"
 #include "common/obs/log.h"
 #include "common/obs/metrics.h"
 #include "common/wire/messages.h"
@@ -180,6 +181,11 @@ class Replica {
   // The version that a strong read which starts now has to see. Not the leader: is_leader is false.
   void ReadIndex(std::function<void(wire::ReadIndexReply)> done);
 
+  // Takes a writer's message about its read lease. `connection` names the holder, whose notices go
+  // to the sink.
+  void OnLeaseMessage(uint64_t connection, const wire::LeaseMessage& message);
+  void SetLeaseSink(leases::Grantor::Send sink) { lease_sink_ = std::move(sink); }
+
   // A frame kGroup of another member.
   void OnGroupFrame(MemberId from, ByteView payload);
   // The payload of a kGroup frame for writers: as of what is committed. Empty while no group is
@@ -276,6 +282,7 @@ class Replica {
   struct PendingRead {
     std::function<void(wire::ReadIndexReply)> done;
     LogIndex index;  // none until Raft has confirmed it
+    env::MonotonicTime since;
   };
   struct Metrics {
     obs::Counter* accepted;
@@ -286,6 +293,7 @@ class Replica {
     obs::Counter* messages_sent;
     obs::Counter* messages_received;
     obs::Counter* elections;
+    obs::Counter* lease_expiries;
     obs::Histogram* batch_requests;
     obs::Histogram* certify_us;
     obs::Histogram* commit_us;
@@ -333,6 +341,16 @@ class Replica {
   void OnReadStates(const std::vector<raft::ReadState>& reads);
   void AnswerReads();
   void FailReads();
+  void WatchReads();
+  // replica_leases.cc
+  bool MayInheritLeases() const;
+  void ResetLeases();
+  void LimitCommits();
+  void OnLeaseAsked(uint64_t connection, uint64_t asked_at);
+  void SwitchLeases(bool allowed);
+  void TickLeases();
+  void NotifyLeaseHolders();
+  // end of replica_leases.cc
   void CheckStateHash(const raft::Message& message);
   // replica_members.cc
   Result<raft::ConfigState> BaseConfig();
@@ -410,6 +428,12 @@ class Replica {
   bool own_term_certified_ = false;  // while leader: an entry of this term was certified
   uint64_t next_read_ = 1;
   std::map<uint64_t, PendingRead> reads_;  // by context
+  bool reads_watched_ = false;
+  std::optional<leases::Grantor> grantor_;  // while it leads
+  leases::Grantor::Send lease_sink_;
+  env::MonotonicTime lease_asked_at_{};
+  bool lease_switch_proposed_ = false;
+  bool lease_timer_set_ = false;
   std::deque<raft::PersistRequest> deferred_;
   std::map<MemberId, raft::Message> notices_;  // kCommit, held back
   bool notices_due_ = false;

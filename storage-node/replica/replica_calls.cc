@@ -7,6 +7,8 @@ namespace borealis::replica {
 namespace {
 
 constexpr size_t kReadsMax = 65536;
+// A round that is not confirmed by then asks the remaining voters.
+constexpr env::Duration kRoundLateAfter = std::chrono::milliseconds(2);
 
 }  // namespace
 
@@ -73,6 +75,24 @@ void Replica::AnswerReads() {
   }
 }
 
+// One timer serves all reads and is never cancelled, so a round that is in time costs none.
+void Replica::WatchReads() {
+  if (reads_.empty() || std::exchange(reads_watched_, true)) return;
+  const env::Duration waited = env_.loop->clock().Monotonic() - reads_.begin()->second.since;
+  const env::Duration left = kRoundLateAfter - waited % kRoundLateAfter;
+  env_.loop->RunAfter(left, [alive = alive_] {
+    Replica* self = *alive;
+    if (self == nullptr) return;
+    self->reads_watched_ = false;
+    if (self->reads_.empty()) return;
+    if (self->env_.loop->clock().Monotonic() - self->reads_.begin()->second.since >=
+        kRoundLateAfter) {
+      self->raft_->WidenReads();
+    }
+    self->SchedulePump();
+  });
+}
+
 void Replica::FailReads() {
   auto reads = std::move(reads_);
   reads_.clear();
@@ -105,7 +125,8 @@ void Replica::ReadIndex(std::function<void(wire::ReadIndexReply)> done) {
   const uint64_t context = next_read_++;
   const Status status = raft_->ReadIndex(context);
   if (!status.ok()) return done({false, Version(), leader()});
-  reads_[context].done = std::move(done);
+  reads_.emplace_hint(reads_.end(), context,
+                      PendingRead{std::move(done), LogIndex(), env_.loop->clock().Monotonic()});
   SchedulePump();
 }
 

@@ -26,6 +26,9 @@ void Replica::RegisterMetrics() {
       &m.AddCounter("borealis_storage_raft_messages_received_total", "Messages from peers.");
   metrics_.elections =
       &m.AddCounter("borealis_storage_leader_changes_total", "Changes of the known leader.");
+  metrics_.lease_expiries =
+      &m.AddCounter("borealis_storage_lease_expiries_total",
+                    "Read leases that ran out while commits waited for their holder.");
   metrics_.batch_requests =
       &m.AddHistogram("borealis_storage_batch_requests", "Requests in a commit entry.", 1);
   metrics_.certify_us =

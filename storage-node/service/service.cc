@@ -2,6 +2,7 @@
 
 #include <atomic>
 
+#include "common/wire/leases.h"
 #include "common/wire/log_entry.h"
 
 namespace borealis::service {
@@ -41,6 +42,7 @@ bool MaySend(rpc::Role role, FrameType type) {
     case FrameType::kFenceIncarnation:
     case FrameType::kResolveTxn:
     case FrameType::kLockRequests:
+    case FrameType::kLeaseMessage:
     case FrameType::kPromise:
     case FrameType::kPeerAttach:
     case FrameType::kPeerCall:
@@ -128,6 +130,10 @@ Service::Service(env::Loop& loop, replica::Replica& replica, env::WorkerPool& re
     for (const auto& accepted : entry->accepted) {
       sequences_.OnAccepted(accepted.version, accepted.request);
     }
+    locks_.OnEntry(*entry);
+  });
+  replica_.SetLeaseSink([this](SessionId to, const wire::LeaseNotice& notice) {
+    Send(to, 0, {FrameType::kLeaseNotice, wire::EncodeLeaseNotice(notice)});
   });
   replica_.SetResetSink([this](Version version) { hub_.Reset(version); });
   replica_.SetGroupSink([this] { SendGroups(); });
@@ -158,6 +164,7 @@ void Service::RegisterMetrics() {
 Service::~Service() {
   *alive_ = nullptr;
   replica_.SetSink(nullptr);
+  replica_.SetLeaseSink(nullptr);
   replica_.SetResetSink(nullptr);
   replica_.SetGroupSink(nullptr);
   for (const uint64_t id : callbacks_) metrics_.RemoveCallback(id);
@@ -217,6 +224,8 @@ void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, Byt
         SendError(session.id(), request_id, status);
       }
       return;
+    case FrameType::kLeaseMessage:
+      return OnLease(session, request_id, payload);
     case FrameType::kCommitBatch:
       return OnCommit(session, request_id, payload);
     case FrameType::kReadIndex:
@@ -269,6 +278,12 @@ void Service::OnSnapshot(Session& session, FrameType type, uint64_t request_id, 
         if (!reply.ok()) return (*alive)->SendError(id, request_id, reply.status());
         (*alive)->Send(id, request_id, {answer, std::move(*reply)});
       });
+}
+
+void Service::OnLease(Session& session, uint64_t request_id, ByteView payload) {
+  const auto message = wire::DecodeLeaseMessage(payload);
+  if (!message.ok()) return SendError(session.id(), request_id, message.status());
+  replica_.OnLeaseMessage(session.id(), *message);
 }
 
 void Service::OnCommit(Session& session, uint64_t request_id, ByteView payload) {

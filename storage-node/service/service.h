@@ -66,6 +66,7 @@ class Service {
 
   void OnFrame(Session& session, wire::FrameType type, uint64_t request_id, ByteView payload);
   void OnSnapshot(Session& session, wire::FrameType type, uint64_t request_id, ByteView payload);
+  void OnLease(Session& session, uint64_t request_id, ByteView payload);
   void OnCommit(Session& session, uint64_t request_id, ByteView payload);
   void RegisterMetrics();
   void OnRead(Session& session, wire::FrameType type, uint64_t request_id, ByteView payload);

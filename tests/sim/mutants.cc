@@ -34,6 +34,9 @@ constexpr Name kNames[] = {
     {"hand_over_lingers", Mutant::kHandOverLingers},
     {"chunk_not_dooming", Mutant::kChunkNotDooming},
     {"level_ignores_silent", Mutant::kLevelIgnoresSilent},
+    {"lease_used_after_end", Mutant::kLeaseUsedAfterEnd},
+    {"commit_ignores_holders", Mutant::kCommitIgnoresHolders},
+    {"new_leader_ignores_leases", Mutant::kNewLeaderIgnoresLeases},
 };
 
 }  // namespace

@@ -83,6 +83,7 @@ Status Plan::Set(const std::string& name, uint64_t value) {
       {"ambush_percent", &ambush_percent},
       {"commits_per_second", &commits_per_second},
       {"questions", &questions},
+      {"lease_holders", &lease_holders},
       {"stray_percent", &stray_percent},
       {"writers_cut_percent", &writers_cut_percent},
       {"upgrade_weight", &upgrade_weight},

@@ -40,6 +40,7 @@ struct Plan {
   int batch_max = 8;                                    // transactions a round of a writer
   env::Duration round = std::chrono::milliseconds(40);  // of a writer
   uint64_t questions = 0;                               // strong reads a round besides
+  uint64_t lease_holders = 0;  // writers that take read leases; only set by name, never drawn
   uint64_t stray_percent = 2;  // of its rounds: what is open goes to another member, too
   env::Duration fault_every = std::chrono::milliseconds(2500);  // on average
 

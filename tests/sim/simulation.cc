@@ -127,7 +127,10 @@ void Simulation::DemandSteadyWrites() {
   world_.last_commit = world_.Now();
   while (members_.size() > 1 && world_.Now() < end && world_.findings.ok()) {
     faults_->HandOver(MemberId());
-    const env::Duration pause = world_.Between(std::chrono::milliseconds(5), kHandOverEvery);
+    // With leases each new leader has to wait before its first commit.
+    const env::Duration pause = world_.plan.lease_holders > 0
+                                    ? 2 * kHandOverEvery
+                                    : world_.Between(std::chrono::milliseconds(5), kHandOverEvery);
     for (env::Duration waited{0}; waited < pause; waited += std::chrono::milliseconds(20)) {
       world_.time.RunFor(std::chrono::milliseconds(20));
       longest_gap_ = std::max(longest_gap_, world_.Now() - world_.last_commit);
@@ -213,6 +216,7 @@ RunResult Simulation::Result() {
   result.commits = world_.model.version().value();
   for (const auto& writer : writers_) result.conflicts += writer->conflicts();
   result.strong_reads = world_.strong_reads.count();
+  result.leased_reads = world_.leased_reads;
   result.reads = world_.values.count();
   result.streamed = world_.stream.count();
   result.entries = world_.one_log.last().value();

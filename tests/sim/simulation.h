@@ -18,6 +18,7 @@ struct RunResult {
   uint64_t commits = 0;
   uint64_t conflicts = 0;
   uint64_t strong_reads = 0;
+  uint64_t leased_reads = 0;  // among those
   uint64_t reads = 0;
   uint64_t streamed = 0;
   uint64_t entries = 0;

@@ -35,6 +35,8 @@ struct World {
         values(findings, model),
         stream(findings, model) {
     for (int i = 1; i <= p.members; ++i) group.emplace_back(static_cast<uint64_t>(i));
+    // Leases need level 2. Where there are upgrades, the first one brings it.
+    if (p.lease_holders > 0 && p.upgrade_weight == 0) newest_program = 2;
   }
 
   uint64_t Uniform(uint64_t n) { return random.Uniform(n); }
@@ -71,8 +73,9 @@ struct World {
   std::map<std::string, uint64_t> faults;  // by kind, how many took place
   uint32_t newest_program = 1;             // its level; whoever starts, starts it
   uint64_t snapshots = 0;                  // from which members went on
-  env::MonotonicTime last_commit;          // that any writer was told of
-  uint64_t trace = 0;                      // over decided entries
+  uint64_t leased_reads = 0;
+  env::MonotonicTime last_commit;  // that any writer was told of
+  uint64_t trace = 0;              // over decided entries
 };
 
 // Thrown out of a simulated process to end it there and then, as _exit, a signal or a power cut do.

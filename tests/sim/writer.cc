@@ -40,6 +40,7 @@ void Writer::Start() {
   for (const MemberId member : world_.group) Connect(member);
   p.loop->RunAfter(env::Duration(static_cast<int64_t>(p.random->Uniform(50'000))),
                    [this] { Round(); });
+  if (holds_leases()) ReadUnderLease();
 }
 
 void Writer::Die() {
@@ -118,6 +119,7 @@ bool Writer::Send(MemberId to, FrameType type, Bytes payload,
 
 void Writer::OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView payload) {
   const auto frame = static_cast<FrameType>(type);
+  if (frame == FrameType::kLeaseNotice) return OnLeaseNotice(from, payload);
   if (request_id == process_->subscription) return OnStreamFrame(frame, payload);
   const auto it = process_->calls.find(request_id);
   // A late answer: its call was given up. Verdicts count all the same.

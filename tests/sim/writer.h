@@ -9,6 +9,7 @@
 #include <set>
 #include <vector>
 
+#include "common/leases/holder.h"
 #include "common/rpc/channel.h"
 #include "common/wire/log_entry.h"
 #include "common/wire/messages.h"
@@ -76,9 +77,9 @@ class Writer {
       uint64_t accesses = 0;  // in the parts that are staged or out
       Version base;
     } large;
-    Version seen;                  // the newest version that it knows
-    bool begun = false;            // a strong read has told it where to begin
-    bool ending = false;           // it was told that it is fenced
+    Version seen;         // the newest version that it knows
+    bool begun = false;   // a strong read has told it where to begin
+    bool ending = false;  // it was told that it is fenced
     env::MonotonicTime last_promise;
     env::MonotonicTime last_round;
     double credit = 0;  // commits that the load is behind its rate
@@ -87,6 +88,7 @@ class Writer {
     uint64_t subscription = 0;  // its request id; 0: none
     Version streamed;
     env::MonotonicTime last_batch;
+    leases::Holder lease;
   };
 
   void Connect(MemberId member);
@@ -111,6 +113,15 @@ class Writer {
   void StartAnew();
   void KeepStream();
   void OnStreamFrame(wire::FrameType type, ByteView payload);
+
+  // writer_leases.cc
+  bool holds_leases() const { return static_cast<uint64_t>(number_) <= world_.plan.lease_holders; }
+  env::MonotonicTime LeaseTime();
+  void SendLeaseMessage(MemberId to, const std::optional<wire::LeaseMessage>& message);
+  // Reads, if it has a lease, and again every few milliseconds.
+  void ReadUnderLease();
+  void OnRoundAnswered(MemberId leader);
+  void OnLeaseNotice(MemberId from, ByteView payload);
 
   // writer_load.cc
   void StartTransactions();

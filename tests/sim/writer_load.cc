@@ -59,6 +59,7 @@ void Writer::AskStrongVersion(int transactions) {
         BOREALIS_CHECK(reply.ok());
         if (!reply->is_leader) return LearnLeader(to, reply->leader);
         world_.strong_reads.OnAnswer(least, reply->version);
+        OnRoundAnswered(to);
         process_->seen = std::max(process_->seen, reply->version);
         if (process_->random->Uniform(4) == 0) ScanSomething(reply->version);
         if (!draining_) ReadThenWrite(reply->version, transactions);

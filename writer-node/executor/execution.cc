@@ -4,6 +4,7 @@
 #include "writer-node/executor/code_host.h"
 #include "writer-node/executor/dml.h"
 #include "writer-node/executor/point_keys.h"
+#include "writer-node/executor/shortcuts.h"
 #include "writer-node/executor/spool.h"
 #include "writer-node/executor/state.h"
 #include "writer-node/txn/restart_scope.h"
@@ -58,17 +59,16 @@ struct Execution::Impl {
       : plan(std::move(p)), state(*plan, context) {}
 
   SqlStatus Start() {
-    ask_ahead = plan->read_only && state.context.ask_ahead;
-    if (ask_ahead) {
-      savepoint = state.txn().SetSavepoint();
-      return RunWithTurns();
-    }
     if (plan->read_only) {
-      state.txn().BeginStatement();
+      const txn::Shortcut shortcut = ShortcutFor(*plan, state.context);
+      state.txn().BeginStatement({.shortcut = shortcut});
       SQL_RETURN_IF_ERROR(RecordTables());
       SQL_RETURN_IF_ERROR(PrepareForCode());
       root = Build(&state, *plan->root);
-      return root->Open();
+      SqlStatus opened = root->Open();
+      if (shortcut == txn::Shortcut::kNone || !state.txn().active()) return opened;
+      const Status ended = state.txn().EndShortcut().status();
+      return opened.ok() ? state.TxnError(ended) : opened;
     }
     savepoint = state.txn().SetSavepoint();
     SqlStatus status = RunWithTurns();
@@ -90,8 +90,9 @@ struct Execution::Impl {
         state.txn().waits() && !plan->read_only && plan->command == planner::CommandKind::kSelect;
     start_local =
         state.context.auto_commit && plan->point_access_only && answer_tells && !locks_only;
+    const txn::Shortcut shortcut = ShortcutFor(*plan, state.context);
     state.txn().BeginStatement(
-        {.start_local = start_local, .ask_ahead = ask_ahead, .begun = state.context.begun});
+        {.start_local = start_local, .shortcut = shortcut, .begun = state.context.begun});
     txn::RestartScope scope(&state.txn(), state.context.auto_commit);
     for (int turn = 0; turn < kTurnsMax; turn++) {
       scope.BeginTurn();
@@ -113,12 +114,17 @@ struct Execution::Impl {
       }
       // An error of the transaction itself (conflict, deadlock, no quorum) needs no better
       // snapshot; an error or an emptiness that follows from what was read does.
-      bool from_reads =
-          status.ok() ? ask_ahead || nothing : state.txn().failure() == txn::FailureKind::kNone;
+      bool from_reads = status.ok() ? nothing : state.txn().failure() == txn::FailureKind::kNone;
+      if (status.ok() && !nothing && shortcut != txn::Shortcut::kNone) {
+        const Result<bool> proven =
+            state.txn().EndShortcut(FollowedIndex(*plan, state.rows_affected));
+        if (!proven.ok()) return state.TxnError(proven.status());
+        from_reads = !*proven;
+      }
       if (!from_reads || !state.txn().active()) return status;
       auto check = state.txn().EnsureStrong();
       if (!check.ok()) return state.TxnError(check.status());
-      if (*check == txn::Txn::StrongCheck::kStands) return Settle(status);
+      if (*check == txn::Txn::StrongCheck::kStands) return nothing ? Settle(status) : status;
       // The caller still checks the plan against the catalog at the strong snapshot.
       if (RejectsGivenRow(*plan, status)) return status;
     }
@@ -174,7 +180,7 @@ struct Execution::Impl {
     root = nullptr;
     state.ResetForTurn();
     SQL_RETURN_IF_ERROR(RecordTables());
-    state.certify_reads = start_local && !ask_ahead && !state.txn().snapshot_is_strong();
+    state.certify_reads = start_local && !state.txn().snapshot_is_strong();
     // With locks across writers a row is locked only if it is visible and matches, as in
     // PostgreSQL.
     const planner::PointGet* target = state.txn().waits() ? nullptr : PointTarget(*plan);
@@ -200,7 +206,6 @@ struct Execution::Impl {
   planner::PlanRef plan;
   std::optional<uint64_t> notice_mark;
   bool start_local = false;
-  bool ask_ahead = false;  // a read whose rows are all in `rows`
   ExecState state;
   OperatorPtr root;
   txn::Savepoint savepoint = 0;
@@ -218,7 +223,7 @@ SqlResult<std::unique_ptr<Execution>> Execution::Start(planner::PlanRef plan,
 }
 
 SqlResult<bool> Execution::Next(Row* row) {
-  if (!impl_->plan->read_only || impl_->ask_ahead) return impl_->rows.Next(row);
+  if (!impl_->plan->read_only) return impl_->rows.Next(row);
   SqlResult<bool> more = impl_->root->Next(row);
   if (!more.ok() || !*more) impl_->state.before_images = nullptr;
   return more;

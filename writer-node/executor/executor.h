@@ -53,9 +53,6 @@ struct ExecContext {
   // The transaction is this statement only, and nothing went to the client: an eligible plan
   // (Plan::point_access_only) may start at the local version.
   bool auto_commit = false;
-  // Of such a statement that only reads: count on the local version (StatementOptions::ask_ahead).
-  // All its rows are read before the first is handed out.
-  bool ask_ahead = false;
   // The caller has begun the statement, and has read nothing for it but the catalog that the plan
   // was made for (StatementOptions::begun). It looks afterwards whether the plan stands for the
   // snapshot that the transaction has then.

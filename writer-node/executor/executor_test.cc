@@ -1,7 +1,7 @@
 // SQL through parser, binder, planner and executor over writers of one fake cluster:
 // writer-node/executor/testdata.
 //
-//   sql [session=s] [writer=n] [ahead]   statements, each ended by ';' at the end of a line
+//   sql [session=s] [writer=n]   statements, each ended by ';' at the end of a line
 //   explain                              plans, without costs
 //   hold | release [writer=n]            the writer's stream stands still; goes on
 //   meanwhile [session=s] [writer=n]     statements that run once the next one on the writer has
@@ -9,7 +9,7 @@
 //                                        snapshot, and before it has read a row
 //
 // A session is made at its first use, on writer n (0). BEGIN [READ COMMITTED], COMMIT and ROLLBACK
-// are the runner's. "ahead": a SELECT of points starts at the writer's local version. Rows are
+// are the runner's. Rows are
 // printed as a|b, sorted when the statement has no ORDER BY; a null is NULL.
 #include "writer-node/executor/executor.h"
 
@@ -72,9 +72,7 @@ class TestSession {
  public:
   explicit TestSession(Writer* writer) : writer_(writer) {}
 
-  // `ahead`: see ExecContext::ask_ahead.
-  std::string Run(const std::string& text, bool ahead = false) {
-    ahead_ = ahead;
+  std::string Run(const std::string& text) {
     if (text.rfind("BEGIN", 0) == 0) return Begin(text);
     if (text == "COMMIT") return Commit();
     if (text == "ROLLBACK") {
@@ -179,7 +177,6 @@ class TestSession {
     context.virtual_tables = &virtual_tables;
     context.auto_commit = auto_commit;
     context.begun = !auto_commit;
-    context.ask_ahead = ahead_ && auto_commit && plan->read_only && plan->point_access_only;
     context.memory_max = 8u << 20;
     SQL_ASSIGN_OR_RETURN(auto run, Execution::Start(plan, context));
     std::vector<std::string> lines;
@@ -208,7 +205,6 @@ class TestSession {
   std::unique_ptr<txn::Txn> txn_;
   catalog::SnapshotPtr snapshot_;
   bool failed_ = false;
-  bool ahead_ = false;
 };
 
 std::vector<std::string> Statements(const std::string& input) {
@@ -262,8 +258,7 @@ void RunTestData(size_t keys_at_once) {
         }
         std::string out;
         for (const std::string& statement : Statements(test.input)) {
-          out += test.command == "explain" ? session->Explain(statement)
-                                           : session->Run(statement, test.Has("ahead"));
+          out += test.command == "explain" ? session->Explain(statement) : session->Run(statement);
         }
         return out;
       };

@@ -201,14 +201,12 @@ Status FakeStorage::WaitForLocal(Version version, Milliseconds timeout) {
   return Status::Ok();
 }
 
-storage_client::Storage::PendingVersion FakeStorage::StartReadIndex(Milliseconds timeout) {
+Result<Version> FakeStorage::ReadIndex(Milliseconds timeout) {
   ++read_indexes_;
-  const Result<Version> version =
-      unavailable_ ? Result<Version>(Unavailable("no quorum")) : cluster_->version();
-  return [version] {
-    if (version.ok() && env::InFiber()) env::FiberYield();
-    return version;
-  };
+  if (unavailable_) return Unavailable("no quorum");
+  const Version version = cluster_->version();
+  if (env::InFiber()) env::FiberYield();
+  return version;
 }
 
 Status FakeStorage::CheckReadable(Version version) const {

@@ -101,10 +101,7 @@ class FakeStorage : public storage_client::Storage {
   const std::string& writer_name() const override { return name_; }
   Version local_version() const override { return local_; }
   Status WaitForLocal(Version version, storage_client::Milliseconds timeout) override;
-  Result<Version> ReadIndex(storage_client::Milliseconds timeout) override {
-    return StartReadIndex(timeout)();
-  }
-  PendingVersion StartReadIndex(storage_client::Milliseconds timeout) override;
+  Result<Version> ReadIndex(storage_client::Milliseconds timeout) override;
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
   Result<storage_client::ScanPage> Scan(Version version,

@@ -243,6 +243,11 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       registry.Int(Named("snapshot-versions-max",
                          "The same for one that so many commits have come after; 0: never."),
                    100'000'000, 0, INT64_MAX);
+  const auto read_leases = registry.Bool(
+      Named("read-leases",
+            "Serves strong reads under a lease instead of asking the leader. Their freshness then "
+            "rests on clock rates, and a writer that dies holds up commits for 250 ms."),
+      false);
   auto drain = registry.Time(Named("drain-timeout", "Time for running transactions at SIGTERM."),
                              milliseconds(10000), milliseconds(0), std::chrono::hours(24));
   auto chaos = registry.Bool(Named("chaos-enabled", "Answers fault hooks. For tests only."), false);
@@ -280,6 +285,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   flags.slots = {*id, static_cast<uint64_t>(*slots.keep_size), static_cast<size_t>(*slots.count)};
   flags.storage.rank = static_cast<uint64_t>(*rank);
   flags.storage.zone = *zone;
+  flags.storage.read_leases = *read_leases;
   AddMembers(member_flags, &flags.storage);
   AddMembers(SplitList(*members), &flags.storage);
   if (flags.storage.members.empty()) Refuse("--member: at least one member is needed");

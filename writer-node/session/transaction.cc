@@ -229,6 +229,7 @@ SqlStatus TransactionBlock::FinishCommit(const catalog::CatalogSnapshot* names) 
   if (ddl && result.ok()) {
     const std::chrono::milliseconds wait(settings_->Int(SettingId::kQuorumWait));
     (void)txns_->storage()->WaitForLocal(result->version, wait).ok();
+    if (result->version) txns_->AwaitWriters();
   }
   return status;
 }

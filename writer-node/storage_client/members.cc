@@ -207,7 +207,8 @@ void Members::OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView
   if (type == static_cast<uint8_t>(wire::FrameType::kGroup)) return OnGroup(from, payload);
   // These do not show that the member can commit or read.
   const bool unasked = type == static_cast<uint8_t>(wire::FrameType::kStreamBatch) ||
-                       type == static_cast<uint8_t>(wire::FrameType::kLockEvents);
+                       type == static_cast<uint8_t>(wire::FrameType::kLockEvents) ||
+                       type == static_cast<uint8_t>(wire::FrameType::kLeaseNotice);
   if (member != members_.end() && !unasked) {
     member->second.last_answer = loop_.clock().Monotonic();
   }

@@ -103,11 +103,6 @@ class Storage {
   // A version that covers every commit acknowledged anywhere before this call. kUnavailable when no
   // leader with a majority answers within the timeout.
   virtual Result<Version> ReadIndex(Milliseconds timeout) = 0;
-  // The same in two halves, to do something else meanwhile: the version covers every commit
-  // acknowledged anywhere before this call. The second half waits for it, may be left out, and is
-  // called once at most, by the same fiber.
-  using PendingVersion = std::function<Result<Version>()>;
-  virtual PendingVersion StartReadIndex(Milliseconds timeout) = 0;
 
   // Returns the version that a time stands for (docs/design/history.md). kBelowHorizon if it is too
   // long ago, kInvalidArgument if it is in the future, kUnavailable.

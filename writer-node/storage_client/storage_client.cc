@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/env/boot_clock.h"
 #include "writer-node/storage_client/lock_link.h"
 
 namespace borealis::storage_client {
@@ -66,12 +67,11 @@ StorageClient::StorageClient(env::Loop& loop, env::Network& network, env::Random
       commits_(loop, &members_, metrics),
       chunks_(loop, &members_, metrics),
       stream_(loop, &members_, logger_, metrics),
+      strong_reads_(loop, &members_, &stream_, metrics,
+                    options_.read_leases ? &env::BootClock() : nullptr),
       fibers_(loop),
-      read_index_wanted_(loop),
       settle_wanted_(loop),
       unlocked_(loop),
-      read_indexes_(&metrics->AddCounter("borealis_writer_read_index_total",
-                                         "ReadIndex rounds asked of the leader")),
       read_retries_(&metrics->AddCounter("borealis_writer_read_retries_total",
                                          "Reads that went to another member")),
       metrics_(metrics) {
@@ -103,7 +103,7 @@ Status StorageClient::Open(Milliseconds timeout) {
                                          wire::FrameType::kAllocateIncarnationReply, deadline));
     ASSIGN_OR_RETURN(incarnation_, wire::DecodeIncarnationId(reply));
     logger_.Info("incarnation allocated", {{"incarnation", incarnation_}});
-    fibers_.Spawn("read-index", [this] { ReadIndexLoop(); });
+    fibers_.Spawn("read-index", [this] { strong_reads_.Run(); });
     fibers_.Spawn("settle", [this] { SettleLoop(); });
     fibers_.Spawn("promise", [this] { PromiseLoop(); });
   }
@@ -118,9 +118,7 @@ Status StorageClient::Open(Milliseconds timeout) {
 void StorageClient::Stop() {
   fibers_.CancelAll();
   fibers_.Wait();
-  for (const ReadIndexWaiter& waiter : read_index_waiters_)
-    waiter.promise.Set(Cancelled("stopping"));
-  read_index_waiters_.clear();
+  strong_reads_.Stop();
 }
 
 locks::Client* StorageClient::lock_client() {
@@ -133,6 +131,7 @@ locks::Client* StorageClient::lock_client() {
 
 Status StorageClient::FenceSelf(Milliseconds timeout) {
   if (!incarnation_) return Status::Ok();
+  strong_reads_.ReleaseLease();
   return members_
       .CallLeader(wire::FrameType::kFenceIncarnation, wire::EncodeIncarnationId(incarnation_),
                   wire::FrameType::kFenceIncarnationReply, loop_.clock().Monotonic() + timeout)
@@ -144,6 +143,8 @@ void StorageClient::OnFrame(MemberId from, wire::FrameType type, uint64_t reques
   switch (type) {
     case wire::FrameType::kLockEvents:
       return lock_link_ != nullptr ? lock_link_->OnFrame(from, payload) : void();
+    case wire::FrameType::kLeaseNotice:
+      return strong_reads_.OnNotice(from, payload);
     case wire::FrameType::kVerdicts:
       // Each takes what is its own, also late answers to batches that it has given up.
       if (chunks_.waiting() > 0) chunks_.OnVerdicts(from, request_id, payload);
@@ -168,46 +169,11 @@ Status StorageClient::WaitForLocal(Version version, Milliseconds timeout) {
 
 // ---- strong reads
 
-Storage::PendingVersion StorageClient::StartReadIndex(Milliseconds timeout) {
+Result<Version> StorageClient::ReadIndex(Milliseconds timeout) {
   // The answer covers all that was certified before, so it is not below the stream's position of
   // now; until the caller has it, nothing above that is promised.
-  auto pin = std::make_shared<const Pin>(&pins_, local_version());
-  env::FiberPromise<Version> promise(loop_);
-  env::FiberFuture<Version> future = promise.future();
-  // The round that is in flight may have left before this statement arrived: join the next one.
-  const env::MonotonicTime deadline = loop_.clock().Monotonic() + timeout;
-  read_index_waiters_.push_back({promise, deadline});
-  read_index_wanted_.Notify();
-  return [this, future, deadline, pin = std::move(pin)]() mutable -> Result<Version> {
-    const env::Duration left = deadline - loop_.clock().Monotonic();
-    Result<Version> version = future.GetFor(std::max(left, env::Duration(0)));
-    if (version.code() == Code::kDeadlineExceeded) {
-      return Unavailable("no quorum of storage members answered in time");
-    }
-    return version;
-  };
-}
-
-void StorageClient::ReadIndexLoop() {
-  while (!env::FiberCancelled()) {
-    if (read_index_waiters_.empty()) {
-      if (!read_index_wanted_.Wait().ok()) return;
-      continue;
-    }
-    const std::vector<ReadIndexWaiter> waiters = std::exchange(read_index_waiters_, {});
-    env::MonotonicTime deadline = waiters.front().deadline;
-    for (const ReadIndexWaiter& waiter : waiters) deadline = std::max(deadline, waiter.deadline);
-    read_indexes_->Add();
-    Result<Bytes> reply = members_.CallLeader(wire::FrameType::kReadIndex, Bytes(),
-                                              wire::FrameType::kReadIndexReply, deadline);
-    Result<Version> version = reply.status().ok() ? Result<Version>(Version()) : reply.status();
-    if (reply.ok()) {
-      Result<wire::ReadIndexReply> decoded = wire::DecodeReadIndexReply(*reply);
-      version = decoded.ok() ? Result<Version>(decoded->version) : decoded.status();
-    }
-    if (version.ok()) stream_.NoteVersion(*version);
-    for (const ReadIndexWaiter& waiter : waiters) waiter.promise.Set(version);
-  }
+  const Pin pin(&pins_, local_version());
+  return strong_reads_.Read(timeout);
 }
 
 // What may be promised is the least of: the stream's position, at which a transaction may start at

@@ -26,6 +26,7 @@
 #include "writer-node/storage_client/peers.h"
 #include "writer-node/storage_client/sequence_client.h"
 #include "writer-node/storage_client/storage.h"
+#include "writer-node/storage_client/strong_reads.h"
 
 namespace borealis::storage_client {
 
@@ -47,6 +48,8 @@ struct StorageClientOptions {
   // transaction can not commit any more. Until then the members keep all verdicts after it, some
   // 112 bytes each.
   uint64_t ids_open_max = 1u << 20;
+  // Whether strong reads use a lease (docs/design/read-leases.md).
+  bool read_leases = false;
 };
 
 class LockLink;
@@ -86,8 +89,7 @@ class StorageClient final : public Storage {
   const std::string& writer_name() const override { return options_.writer_name; }
   Version local_version() const override { return stream_.version(); }
   Status WaitForLocal(Version version, Milliseconds timeout) override;
-  Result<Version> ReadIndex(Milliseconds timeout) override { return StartReadIndex(timeout)(); }
-  PendingVersion StartReadIndex(Milliseconds timeout) override;
+  Result<Version> ReadIndex(Milliseconds timeout) override;
   Result<Version> VersionAt(env::WallTime time, Milliseconds timeout) override;
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
@@ -107,12 +109,7 @@ class StorageClient final : public Storage {
   void RemoveObserver(StreamObserver* observer) override { stream_.RemoveObserver(observer); }
 
  private:
-  struct ReadIndexWaiter {
-    env::FiberPromise<Version> promise;
-    env::MonotonicTime deadline;
-  };
   void OnFrame(MemberId from, wire::FrameType type, uint64_t request_id, ByteView payload);
-  void ReadIndexLoop();
   void PromiseLoop();
   // A version that is read at, or below which no answer that is awaited can lie: nothing above it
   // is promised meanwhile.
@@ -157,6 +154,7 @@ class StorageClient final : public Storage {
   // flight at a time: the next leaves when the members are done with it.
   CommitPipe chunks_;
   AppliedStream stream_;
+  StrongReads strong_reads_;
   env::FiberGroup fibers_;
 
   Result<wire::Verdict> SendAndWait(const TxnId& txn, const wire::RequestBuilder& request,
@@ -172,8 +170,6 @@ class StorageClient final : public Storage {
   // Chunks have sequences, too: what keeps the verdicts of the newest transactions all the same.
   // (first sequence to keep, until when).
   std::deque<std::pair<uint64_t, uint64_t>> kept_;
-  std::vector<ReadIndexWaiter> read_index_waiters_;
-  env::FiberEvent read_index_wanted_;
   ReadFloor read_floor_;
   std::multiset<Version> pins_;
   // Served a read that the nearest member did not: asked first until then, when one read tries the
@@ -194,7 +190,6 @@ class StorageClient final : public Storage {
   env::FiberEvent unlocked_;
   bool fenced_ = false;
   std::function<void()> on_fenced_;
-  obs::Counter* read_indexes_;
   obs::Counter* read_retries_;
   obs::Registry* const metrics_;
   std::unique_ptr<LockLink> lock_link_;  // made at its first use

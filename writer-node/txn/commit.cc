@@ -116,6 +116,7 @@ Result<CommitResult> Txn::CommitWhole() {
   wire::RequestBuilder builder;
   BuildRequest(&builder);
   RETURN_IF_ERROR(buffer_->status());
+  if (locker_ != nullptr) locker_->Committing(id().sequence);
   ASSIGN_OR_RETURN(const wire::Verdict verdict,
                    manager_->storage_->Commit(id(), builder, options_.quorum_wait));
   return Judge(verdict, builder);

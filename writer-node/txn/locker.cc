@@ -42,7 +42,10 @@ Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::L
     return status;
   }
   if (answer->outcome == wire::LockOutcome::kGranted) {
-    version_ = std::max(version_, answer->version);
+    // If no conflicting holder has committed since the snapshot, that is new enough. A newer
+    // version would make the next statement wait for the stream.
+    const bool unchanged = snapshot && answer->items.empty();
+    version_ = std::max(version_, unchanged ? snapshot : answer->version);
   }
   return *std::move(answer);
 }
@@ -86,6 +89,12 @@ void Locker::BeginStatement(bool nested) {
 }
 
 // ---- tables
+
+bool Locker::TryWeakLock(TableId table, wire::LockKind kind) {
+  const std::optional<Version> granted = client_->TryWeakLock(owner_, table, kind);
+  if (granted) version_ = std::max(version_, *granted);
+  return granted.has_value();
+}
 
 bool Locker::HoldsTable(TableId table, wire::LockKind kind) const {
   const auto found = tables_.find(table);
@@ -144,6 +153,11 @@ bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
   }
   const auto queued = queued_.find(key);
   return (queued == queued_.end() || queued->second < kind) && !client_->Covers(owner_, key, kind);
+}
+
+bool Locker::HoldsRow(ByteView key, wire::LockKind kind) const {
+  return client_->Covers(owner_, key, kind) ||
+         HoldsTable(wire::LockedTable(key), wire::LockKind::kExclusive);
 }
 
 void Locker::Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot) {

@@ -45,6 +45,8 @@ class Locker {
   void BeginStatement(bool nested);
 
   // ---- tables
+  // Returns whether the lock is a weak one that was granted without a message.
+  bool TryWeakLock(TableId table, wire::LockKind kind);
   bool HoldsTable(TableId table, wire::LockKind kind) const;
   // `known` is a version that the writer has seen committed.
   void NoteTable(TableId table, wire::LockKind kind, IndexId rows, Savepoint position,
@@ -61,6 +63,9 @@ class Locker {
   // Returns whether the lock has to be asked for. Past the bound on a table's row locks, only those
   // are that `protect` a row which exists.
   bool NeedsRow(ByteView key, wire::LockKind kind, bool protect);
+  bool HoldsRow(ByteView key, wire::LockKind kind) const;
+  // Returns whether a leader is granting locks, and no table has passed the bound.
+  bool CanProveReads() const { return complete_ && client_->welcomed(); }
   void Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot);
   bool queue_is_full() const;
   std::vector<RowLockBatch> TakeQueue();
@@ -76,10 +81,13 @@ class Locker {
   bool KeepFrom(Savepoint position);
   void KeepAll();
 
+  // Lets the leader release the locks as soon as the transaction with this sequence commits.
+  void Committing(uint64_t sequence) { client_->Committing(owner_, sequence); }
   void set_incomplete() { complete_ = false; }
   void set_committed(Version version) { committed_ = version; }
   // Returns a version that covers what earlier holders of its locks have committed.
   Version version() const { return version_; }
+  Version catalog_version() const { return client_->catalog_version(); }
   env::Duration waited() const { return waited_; }
   bool waiting() const { return wakeup_ != nullptr; }
 

@@ -103,14 +103,16 @@ Result<locks::LockAnswer> Txn::Ask(std::vector<wire::LockItem> items, LockPolicy
 Status Txn::LockTable(TableId table, LockKind mode, WaitPolicy policy, IndexId rows) {
   BOREALIS_CHECK(active_ && !wire::IsRowLock(mode));
   if (locker() == nullptr || locker_->HoldsTable(table, mode)) return Status::Ok();
-  const wire::LockItem item{wire::TableLockKey(table), mode};
-  const bool wait = policy == WaitPolicy::kWait;
-  ASSIGN_OR_RETURN(const locks::LockAnswer answer,
-                   Ask({item}, wait ? LockPolicy::kWait : LockPolicy::kNoWait, Version()));
-  if (answer.outcome != LockOutcome::kGranted) {
-    conflict_ = ConflictOn(item);
-    return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
-                "could not obtain lock on relation");
+  if (!locker_->TryWeakLock(table, mode)) {
+    const wire::LockItem item{wire::TableLockKey(table), mode};
+    const bool wait = policy == WaitPolicy::kWait;
+    ASSIGN_OR_RETURN(const locks::LockAnswer answer,
+                     Ask({item}, wait ? LockPolicy::kWait : LockPolicy::kNoWait, Version()));
+    if (answer.outcome != LockOutcome::kGranted) {
+      conflict_ = ConflictOn(item);
+      return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
+                  "could not obtain lock on relation");
+    }
   }
   locker_->NoteTable(table, mode, rows, buffer_->position(),
                      std::max(manager_->storage_->local_version(), options_.min_version));
@@ -313,7 +315,7 @@ void Txn::Rebase(const RowLockBatch& batch) {
 // there holds up an insert only while it is being removed. So these look first and lock second.
 Result<std::vector<bool>> Txn::LookAndLock(const std::vector<Bytes>& keys, bool claim) {
   for (;;) {
-    ASSIGN_OR_RETURN(const std::vector<bool> found, Exist(keys, ReadRecord::kByCaller));
+    ASSIGN_OR_RETURN(const std::vector<bool> found, ExistToLock(keys));
     const Version looked_at = snapshot_;
     for (size_t i = 0; i < keys.size(); ++i) {
       if (i % 16 == 15) env::GiveWay();

@@ -79,6 +79,11 @@ Status Txn::EnsureSnapshotFor(std::span<const Bytes> keys) {
   const auto is_own = [this](const Bytes& key) { return buffer_->Find(key).written(); };
   if (MayReuseSnapshot() && scopes_.open > 0 && std::ranges::all_of(keys, is_own))
     return buffer_->status();
+  if (shortcut_ == Shortcut::kLockedRows) return EnsureSnapshotToLock(keys, AccessKind::kShare);
+  if (shortcut_ == Shortcut::kOwnRows && std::ranges::all_of(keys, is_own)) {
+    read_own_rows_ = true;
+    return buffer_->status();
+  }
   return EnsureSnapshot().status();
 }
 

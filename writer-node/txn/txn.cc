@@ -1,6 +1,7 @@
 #include "writer-node/txn/txn.h"
 
 #include <algorithm>
+#include <array>
 
 #include "common/env/fiber.h"
 #include "writer-node/txn/in_slices.h"
@@ -82,7 +83,6 @@ void Txn::BeginStatement(const StatementOptions& options) {
   conflict_.reset();
   skipped_changed_ = false;
   start_local_ = options.start_local;
-  asked_ = nullptr;
   statement_start_ = buffer_->position();
   EndStatementReads();
   manager_->locks_.ResetCancel(owner_.get());
@@ -90,9 +90,10 @@ void Txn::BeginStatement(const StatementOptions& options) {
   if (options_.isolation == Isolation::kReadCommitted && keep_snapshot_ == 0) {
     has_snapshot_ = snapshot_strong_ = false;
   }
-  if (options.ask_ahead && !has_snapshot_) {
-    asked_ = manager_->storage_->StartReadIndex(options_.quorum_wait);
-  }
+  shortcut_ =
+      options.shortcut != Shortcut::kNone && MayTakeShortcut() ? options.shortcut : Shortcut::kNone;
+  unproven_.clear();
+  read_own_rows_ = false;
 }
 
 void Txn::EndStatementReads() {
@@ -100,11 +101,6 @@ void Txn::EndStatementReads() {
   statement_reads_.Clear();
   fetched_.AddAll(statement_fetched_, options_.reads_max);
   statement_fetched_.Clear();
-}
-
-bool Txn::ShouldAskAhead() const {
-  return !has_snapshot_ && options_.consistency == ReadConsistency::kStrong &&
-         options_.isolation != Isolation::kSerializable && manager_->ShouldAskAhead();
 }
 
 void Txn::ReadPast(std::function<Result<Version>()> version) {
@@ -132,6 +128,9 @@ Status Txn::TakeSnapshot() {
   if (start_local_) {
     snapshot_ = manager_->storage_->local_version();
     snapshot_strong_ = false;
+  } else if (shortcut_ != Shortcut::kNone) {
+    snapshot_ = ShortcutVersion();
+    snapshot_strong_ = false;
   } else if (options_.consistency == ReadConsistency::kLocal) {
     // Named opt-in: stale, but never older than what this session wrote or has read in this
     // transaction.
@@ -150,6 +149,7 @@ Status Txn::TakeSnapshot() {
 
 Result<Version> Txn::EnsureSnapshot() {
   BOREALIS_CHECK(active_);
+  shortcut_ = Shortcut::kNone;
   RETURN_IF_ERROR(buffer_->status());
   if (!has_snapshot_) RETURN_IF_ERROR(TakeSnapshot());
   if (scopes_.open == 0) RETURN_IF_ERROR(AwaitLocks());
@@ -174,8 +174,10 @@ void Txn::RestartStatement() {
   failure_ = FailureKind::kNone;
   conflict_.reset();
   skipped_changed_ = false;
+  unproven_.clear();
   if (advances) return MoveSnapshot(std::max(LockVersion(), manager_->storage_->local_version()));
   start_local_ = false;
+  shortcut_ = Shortcut::kNone;
   has_snapshot_ = snapshot_strong_ = false;
 }
 
@@ -183,13 +185,10 @@ Result<Txn::StrongCheck> Txn::EnsureStrong() {
   BOREALIS_CHECK(active_);
   if (reads_past()) RETURN_IF_ERROR(EnsureSnapshot().status());
   if (has_snapshot_ && snapshot_strong_) return StrongCheck::kStands;
-  const bool asked_ahead = asked_ != nullptr;
-  const auto pending = asked_ahead ? std::exchange(asked_, nullptr)
-                                   : manager_->storage_->StartReadIndex(options_.quorum_wait);
-  ASSIGN_OR_RETURN(const Version strong, pending());
+  shortcut_ = Shortcut::kNone;
+  ASSIGN_OR_RETURN(const Version strong, manager_->storage_->ReadIndex(options_.quorum_wait));
   start_local_ = false;
-  if (asked_ahead && has_snapshot_) manager_->AskedAhead(strong == snapshot_);
-  if (has_snapshot_ && strong == snapshot_) {
+  if (has_snapshot_ && strong <= snapshot_) {
     snapshot_strong_ = true;
     return StrongCheck::kStands;
   }
@@ -202,7 +201,9 @@ Result<Txn::StrongCheck> Txn::EnsureStrong() {
 // ---- reads
 
 Result<std::optional<Bytes>> Txn::Get(ByteView key) {
-  RETURN_IF_ERROR(EnsureSnapshot().status());
+  RETURN_IF_ERROR(shortcut_ == Shortcut::kLockedRows
+                      ? EnsureSnapshotToLock(std::array{Bytes(key)}, AccessKind::kShare)
+                      : EnsureSnapshot().status());
   const KeyAccess own = buffer_->Find(key);
   RETURN_IF_ERROR(buffer_->status());
   if (own.written()) return ValueOf(own);
@@ -452,7 +453,11 @@ Status Txn::Write(ByteView key, wire::Op op, ByteView value, AccessKind kind) {
   const size_t saved = buffer_->position();
   if (kind != AccessKind::kWriteUnchecked) {
     const bool exists = op == wire::Op::kDelete || kind == AccessKind::kNoKeyUpdate;
-    RETURN_IF_ERROR((exists ? LockRow(key, kind, WaitPolicy::kWait) : Lock(key, kind)).status());
+    if (exists) {
+      RETURN_IF_ERROR(LockRow(key, kind, WaitPolicy::kWait).status());
+    } else if (row_id_index_.empty() || !key.starts_with(row_id_index_) || !WaitsFor(key)) {
+      RETURN_IF_ERROR(Lock(key, kind).status());
+    }
   }
   const auto write = [&](KeyAccess* access) {
     access->base_of(kind) = std::min(access->base_of(kind), BaseNow());
@@ -550,6 +555,7 @@ Savepoint Txn::SetSavepoint() {
 void Txn::RollbackTo(Savepoint savepoint) {
   BOREALIS_CHECK(active_ && savepoint <= buffer_->position());
   UndoTo(savepoint, /*keep_locks=*/false, /*keep_reads=*/true);
+  shortcut_ = Shortcut::kNone;
   if (locker_ != nullptr) locker_->ReleaseFrom(savepoint);
   statement_start_ = std::min(statement_start_, buffer_->position());
   failure_ = FailureKind::kNone;
@@ -590,7 +596,7 @@ void Txn::End(Version committed) {
   locker_.reset();
   env::Loop* const loop = LoopOfFiber();
   const bool many = LockTable::HeldKeys(*owner_) > kSlice;
-  if (committed > manager_->storage_->local_version()) {
+  if (committed > manager_->storage_->local_version() && LockTable::HeldKeys(*owner_) > 0) {
     manager_->Linger(std::exchange(owner_, std::make_unique<LockTable::Owner>()), committed, id_);
   } else if (many) {
     manager_->Release(loop, std::exchange(owner_, std::make_unique<LockTable::Owner>()), committed,

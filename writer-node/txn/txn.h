@@ -111,16 +111,21 @@ struct TxnOptions {
   CommitGate* gate = nullptr;  // borrowed
 };
 
+// How a statement in read committed may do without a round for its snapshot (shortcuts.cc).
+enum class Shortcut {
+  kNone,
+  kLockedRows,  // it returns no rows, and expects to lock every stored key that it reads
+  kOwnRows,     // it makes all its reads before EndShortcut(), and expects to find its own writes
+};
+
 struct StatementOptions {
   // Only for an auto-commit write whose every read is a point in its own access list (locks, puts,
   // deletes, AddRead): start at the local version without a ReadIndex. Before answering zero rows,
   // 23505 or any error that follows from a read, call EnsureStrong().
   bool start_local = false;
-  // Only for an auto-commit statement that reads, with start_local: the ReadIndex leaves now, and
-  // EnsureStrong(), which must be called before anything is answered, waits for its answer. In
-  // between the reads go out at the local version: two round trips at once instead of one after
-  // the other.
-  bool ask_ahead = false;
+  // Is ignored where it does not apply. The caller must call EndShortcut() before it answers, or
+  // EnsureStrong() for an answer that follows from what was not found.
+  Shortcut shortcut = Shortcut::kNone;
   // BeginStatement() was called for this statement before, to plan it, and nothing but the catalog
   // was read since: a snapshot that was taken meanwhile is this statement's own (kStaleStatement).
   bool begun = false;
@@ -229,15 +234,15 @@ class Txn {
   // Forgets the snapshot. Requires that nothing was answered from it.
   void DropSnapshot();
   enum class StrongCheck { kStands, kRunAgain };
-  // Whether a statement that only reads points gains by ask_ahead: strong, not serializable, and
-  // the local version was the strong one lately (TxnManager::ShouldAskAhead). Ask once a
-  // statement.
-  bool ShouldAskAhead() const;
   // Makes a start_local snapshot strong by a ReadIndex. kStands: nothing was committed in between,
   // what was read stands. kRunAgain: everything of the statement was undone (locks stay held) and a
   // newer strong snapshot is set; run the statement again. kStands at once when it is strong
   // already.
   Result<StrongCheck> EnsureStrong();
+  // Ends a statement that began with a shortcut, once it has all its locks. Returns whether what it
+  // read is current; if not, EnsureStrong() must follow. `followed` names a unique index if each
+  // key that was read there has led to a row that is now locked.
+  Result<bool> EndShortcut(IndexId followed = IndexId());
 
   // ---- reads at the snapshot, merged with this transaction's own writes
   Result<std::optional<Bytes>> Get(ByteView key);
@@ -321,6 +326,9 @@ class Txn {
   // Does the same as kWriteUnchecked, for a key of a table's index that this transaction has not
   // written. Its cost does not grow with the transaction's size.
   Status PutUntouched(ByteView key, ByteView value);
+  // Says that new keys of this key's index are row ids. No other transaction can know them, so
+  // Put() takes no lock across writers for them.
+  void NoteRowIds(ByteView key) { row_id_index_ = wire::IndexPrefixOf(key); }
   Status Delete(ByteView key, AccessKind kind);
   // READ accesses: the commit fails if anything there was modified since this statement's snapshot.
   Status AddRead(ByteView key);
@@ -417,6 +425,11 @@ class Txn {
   Status CheckSize();
   ScanPage WithOwnWrites(const ScanSpec& spec, ScanPage page) const;
   Status TakeSnapshot();
+  // shortcuts.cc
+  bool MayTakeShortcut() const;
+  Version ShortcutVersion() const;
+  Status EnsureSnapshotToLock(std::span<const Bytes> keys, AccessKind proof);
+  Result<std::vector<bool>> ExistToLock(const std::vector<Bytes>& keys);
   // nested_statement.cc
   bool MayReuseSnapshot() const;
   Status EnsureSnapshotFor(std::span<const Bytes> keys);
@@ -498,8 +511,11 @@ class Txn {
   Version outer_snapshot_;
   int nested_ = 0;                     // how many of them are open
   bool locked_since_snapshot_ = true;  // a table, after the last snapshot that was not reused
-  // Of ask_ahead, until EnsureStrong: left after this statement began.
-  storage_client::Storage::PendingVersion asked_;
+  Shortcut shortcut_ = Shortcut::kNone;
+  // The stored keys that a shortcut has read, each with the lock that proves the read current.
+  std::vector<std::pair<Bytes, AccessKind>> unproven_;
+  bool read_own_rows_ = false;
+  Bytes row_id_index_;  // of NoteRowIds
 
   std::unique_ptr<LockTable::Owner> owner_ = std::make_unique<LockTable::Owner>();
   const std::unique_ptr<WriteBuffer> buffer_;
@@ -568,6 +584,10 @@ class TxnManager : public storage_client::StreamObserver {
   // Writes this incarnation's name where every writer finds it (system table kWritersTable), so
   // that a conflict can name the winner. Once after the incarnation was allocated.
   Status RegisterWriter(std::chrono::milliseconds timeout);
+  // Blocks until the other writers know the leader's present version, so that their statements see
+  // a change of the catalog even if they take no round. A silent writer is waited for about a
+  // second.
+  void AwaitWriters();
   // The name of an incarnation's writer; empty when it is not known. Cached; may read.
   std::string WriterName(Incarnation incarnation);
 
@@ -585,9 +605,6 @@ class TxnManager : public storage_client::StreamObserver {
   // Sets where transactions that begin from here on spill. Without it they stay in memory.
   void set_workspace(spill::Workspace* workspace) { workspace_ = workspace; }
   spill::Workspace* workspace() const { return workspace_; }
-  // Whether the next statement should count on the local version being the strong one. Each that
-  // counted on it in vain, and paid a read for nothing, doubles how many do not, up to 64.
-  bool ShouldAskAhead() { return to_skip_ == 0 || --to_skip_ == 0; }
   // Null removes it.
   void set_observer(TxnObserver* observer) { observer_ = observer; }
   LockTable& locks() { return locks_; }
@@ -622,15 +639,12 @@ class TxnManager : public storage_client::StreamObserver {
   std::vector<Txn*> implicit_holders_;  // of row locks that are not in locks_
   std::list<Lingering> lingering_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  void AskedAhead(bool stood);
   struct Active {
     Version snapshot;                          // 0 = none yet
     std::optional<env::MonotonicTime> met_at;  // by ReadFloor
   };
   const SnapshotLimits limits_;
   std::map<Txn*, Active> active_;
-  int asked_in_vain_ = 0;  // in a row, at most 6
-  int to_skip_ = 0;        // statements that do not ask ahead
   std::unordered_map<Incarnation, std::string> writer_names_;
   WriteCounts write_counts_;
   uint64_t feed_pages_ = 0;  // the last number that named a transaction's pages

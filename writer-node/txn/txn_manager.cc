@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "common/env/fiber.h"
+#include "common/locks/client.h"
 #include "writer-node/spill/workspace.h"
 #include "writer-node/txn/in_slices.h"
 #include "writer-node/txn/local_tables.h"
@@ -110,10 +111,14 @@ std::string TxnManager::WriterName(Incarnation incarnation) {
   return writer_names_[incarnation] = row.substr(1);
 }
 
-void TxnManager::AskedAhead(bool stood) {
-  constexpr int kDoublingsMax = 6;
-  asked_in_vain_ = stood ? 0 : std::min(asked_in_vain_ + 1, kDoublingsMax);
-  to_skip_ = stood ? 0 : (1 << asked_in_vain_);
+void TxnManager::AwaitWriters() {
+  constexpr env::Duration kWaitMax = std::chrono::milliseconds(1500);
+  locks::Client* const client = storage_->lock_client();
+  if (client == nullptr) return;
+  const env::FiberPromise<bool> promise(env::CurrentFiberLoop());
+  env::FiberFuture<bool> heard = promise.future();
+  const uint64_t list = client->AwaitWriters([promise](const auto&) { promise.Set(true); });
+  if (!heard.GetFor(kWaitMax).ok()) client->CancelList(list);
 }
 
 Version TxnManager::OldestSnapshot() const {

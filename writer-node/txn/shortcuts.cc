@@ -1,0 +1,67 @@
+// Statements in read committed that need no round for their snapshot (docs/design/reads.md).
+//
+// A statement that writes by key runs at the local version and notes each stored key that it reads.
+// A grant says that its key has not changed since that version, or makes the statement run again at
+// a newer one. So once all these keys are locked, the statement has read what a strong snapshot
+// would have shown. If a lock was lost, or granted by a deposed leader, the commit fails.
+//
+// Any read that is not noted here goes through EnsureSnapshot(), which ends the shortcut.
+#include <algorithm>
+#include <utility>
+
+#include "writer-node/txn/local_tables.h"
+#include "writer-node/txn/locker.h"
+#include "writer-node/txn/txn.h"
+#include "writer-node/txn/write_buffer.h"
+
+namespace borealis::txn {
+
+bool Txn::MayTakeShortcut() const {
+  return !has_snapshot_ && waits() && options_.isolation == Isolation::kReadCommitted &&
+         options_.consistency == ReadConsistency::kStrong && keep_snapshot_ == 0 && !reads_past() &&
+         system_writes_ == 0 && locker_->CanProveReads();
+}
+
+// The catalog needs no round either: DDL does not return before all writers know its version
+// (TxnManager::AwaitWriters).
+Version Txn::ShortcutVersion() const {
+  return std::max({manager_->storage_->local_version(), options_.min_version, snapshot_,
+                   locker_->catalog_version()});
+}
+
+Status Txn::EnsureSnapshotToLock(std::span<const Bytes> keys, AccessKind proof) {
+  if (!has_snapshot_) RETURN_IF_ERROR(TakeSnapshot());
+  for (const Bytes& key : keys) {
+    if (buffer_->Find(key).written() || manager_->local_tables().Holds(key)) continue;
+    // Keys are noted twice when one read calls another.
+    if (unproven_.empty() || unproven_.back().first != key) unproven_.emplace_back(key, proof);
+  }
+  return buffer_->status();
+}
+
+// Only whether a key exists is read, and KEY SHARE protects that.
+Result<std::vector<bool>> Txn::ExistToLock(const std::vector<Bytes>& keys) {
+  if (shortcut_ != Shortcut::kLockedRows) return Exist(keys, ReadRecord::kByCaller);
+  RETURN_IF_ERROR(EnsureSnapshotToLock(keys, AccessKind::kKeyShare));
+  shortcut_ = Shortcut::kNone;
+  Result<std::vector<bool>> found = Exist(keys, ReadRecord::kByCaller);
+  shortcut_ = Shortcut::kLockedRows;
+  return found;
+}
+
+Result<bool> Txn::EndShortcut(IndexId followed) {
+  if (shortcut_ == Shortcut::kOwnRows && !read_own_rows_) shortcut_ = Shortcut::kNone;
+  if (shortcut_ == Shortcut::kNone) return !has_snapshot_ || snapshot_strong_;
+  const Status taken = has_snapshot_ ? Status::Ok() : TakeSnapshot();
+  shortcut_ = Shortcut::kNone;
+  RETURN_IF_ERROR(taken);
+  snapshot_strong_ |= std::ranges::all_of(unproven_, [&](const auto& read) {
+    const auto& [key, proof] = read;
+    if (!WaitsFor(key)) return false;
+    return (proof == AccessKind::kShare && wire::ParseKeyPrefix(key)->index == followed) ||
+           locker_->HoldsRow(key, static_cast<wire::LockKind>(proof));
+  });
+  return snapshot_strong_;
+}
+
+}  // namespace borealis::txn
