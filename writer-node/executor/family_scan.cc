@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/sort.h"
 
 namespace borealis::executor {
@@ -54,6 +55,7 @@ class FamilyScanOp final : public Operator {
   // Does for a member what the session and Execution do for the tables that a statement names.
   SqlStatus Reach(size_t member) {
     if (!scans_.try_emplace(member).second) return {};
+    env::HoldLoopLock();
     txn::Txn& txn = state_->txn();
     const TableId table = node_.family->members[member].table->id;
     SQL_RETURN_IF_ERROR(state_->TxnError(txn.LockReachedTable(

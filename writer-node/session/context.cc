@@ -1,10 +1,12 @@
-// What SQL functions ask of the session (sql::SessionContext).
+// What SQL functions ask of the session (sql::SessionContext). They may run without the loop lock,
+// so a method that uses more than the session's own, unchanging state takes it first.
 #include <algorithm>
 #include <cctype>
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/session.h"
 
@@ -24,6 +26,7 @@ catalog::SnapshotPtr Session::StatementCatalog() {
 // The newest catalog at hand may lack what another writer has just acknowledged. Without a quorum
 // it has to do.
 catalog::SnapshotPtr Session::LookupCatalog() {
+  env::HoldLoopLock();
   if (block_.txn() != nullptr && block_.txn()->active()) {
     if (auto exact = ExactCatalog(); exact.ok()) return *std::move(exact);
   }
@@ -68,6 +71,7 @@ void Session::SetSeed(double seed) {
 }
 
 sql::SqlStatus Session::Sleep(double seconds) {
+  env::HoldLoopLock();
   if (std::isnan(seconds) || seconds <= 0) return {};
   const auto micros = static_cast<int64_t>(std::min(seconds, 1e9) * 1e6);
   const env::MonotonicTime end = services_.loop->clock().Monotonic() + env::Duration(micros);
@@ -84,6 +88,7 @@ sql::SqlStatus Session::Sleep(double seconds) {
 // ------------------------------------------------------------------------------------- sequences
 
 sql::SqlResult<catalog::SequencePtr> Session::SequenceByOid(uint32_t oid, uint32_t privileges) {
+  env::HoldLoopLock();
   const auto find =
       [&](const catalog::CatalogSnapshot& snapshot) -> SqlResult<catalog::SequencePtr> {
     catalog::SequencePtr sequence = snapshot.FindSequenceByOid(oid);
@@ -191,6 +196,7 @@ sql::SqlResult<std::pair<int64_t, bool>> Session::SequenceState(uint32_t oid) {
 }
 
 sql::SqlResult<int64_t> Session::LastVal() {
+  env::HoldLoopLock();
   if (!last_sequence_ || StatementCatalog()->FindSequenceByOid(*last_sequence_) == nullptr) {
     return SqlStatus("55000", "lastval is not yet defined in this session");
   }
@@ -219,6 +225,7 @@ sql::SqlStatus Session::SetVal(uint32_t oid, int64_t value, bool is_called) {
 // ---------------------------------------------------------------------------------- transactions
 
 sql::SqlResult<std::optional<int64_t>> Session::CurrentXactId(bool assign) {
+  env::HoldLoopLock();
   txn::Txn* txn = block_.txn();
   if (txn == nullptr) return std::optional<int64_t>();
   const TxnId id = assign ? txn->id() : txn->id_if_assigned();
@@ -228,6 +235,7 @@ sql::SqlResult<std::optional<int64_t>> Session::CurrentXactId(bool assign) {
 }
 
 sql::SqlResult<std::optional<std::string>> Session::XactStatus(int64_t xact_id) {
+  env::HoldLoopLock();
   Result<TxnId> id = txn::UnpackXactId(xact_id);
   if (!id.ok())
     return SqlStatus("22023", "transaction ID " + std::to_string(xact_id) + " is not valid");
@@ -286,11 +294,13 @@ sql::SqlStatus Session::RunInterruptible(const std::function<void()>& call) {
 }
 
 sql::SqlResult<bool> Session::LockAdvisory(const sql::AdvisoryLock& lock) {
+  env::HoldLoopLock();
   return locks_.Lock(lock, std::chrono::milliseconds(settings_.Int(SettingId::kQuorumWait)),
                      [this](const std::function<void()>& call) { return RunInterruptible(call); });
 }
 
 sql::SqlResult<bool> Session::UnlockAdvisory(const sql::AdvisoryLock& lock) {
+  env::HoldLoopLock();
   if (locks_.Unlock(lock)) return true;
   Warn("01000", std::string("you don't own a lock of type ") +
                     (lock.shared ? "ShareLock" : "ExclusiveLock"));
@@ -298,6 +308,7 @@ sql::SqlResult<bool> Session::UnlockAdvisory(const sql::AdvisoryLock& lock) {
 }
 
 sql::SqlStatus Session::UnlockAllAdvisory() {
+  env::HoldLoopLock();
   locks_.UnlockAll();
   return {};
 }

@@ -2,6 +2,7 @@
 // writer can read at it while some writer holds back the horizon for it.
 #include <cstdio>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/session.h"
 
@@ -53,6 +54,7 @@ bool IsSnapshotId(std::string_view id) {
 }  // namespace
 
 sql::SqlResult<std::string> Session::ExportSnapshot() {
+  env::HoldLoopLock();
   txn::Txn* txn = block_.txn();
   if (txn == nullptr) return sql::FeatureNotSupported("pg_export_snapshot outside a statement");
   if (block_.savepoints() > 0) {

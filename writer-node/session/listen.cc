@@ -1,4 +1,5 @@
 // Implements LISTEN, UNLISTEN and NOTIFY, and sends notifications to the client.
+#include "common/env/loop_lock.h"
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/notifications.h"
 #include "writer-node/session/session.h"
@@ -41,15 +42,18 @@ void Session::Unlisten(const std::string& channel) {
 }
 
 sql::SqlStatus Session::SendNotification(std::string_view channel, std::string_view payload) {
+  env::HoldLoopLock();
   if (block_.txn() == nullptr) return sql::FeatureNotSupported("pg_notify outside a statement");
   return notifications().Send(channel, payload);
 }
 
 std::vector<std::string> Session::ListeningChannels() {
+  env::HoldLoopLock();
   return notifications_ != nullptr ? notifications_->channels() : std::vector<std::string>();
 }
 
 double Session::NotificationQueueUsage() {
+  env::HoldLoopLock();
   return manager_->notifications().usage();
 }
 
@@ -70,6 +74,7 @@ void Session::DeliverNotifications(bool catch_up) {
 }
 
 sql::SqlStatus Session::TerminationReason() const {
+  env::HoldLoopLock();
   if (notifications_ != nullptr && !notifications_->Failure().ok()) {
     return notifications_->Failure();
   }

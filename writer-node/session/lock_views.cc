@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/env/fiber.h"
+#include "common/env/loop_lock.h"
 #include "common/locks/client.h"
 #include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/privileges.h"
@@ -86,6 +87,7 @@ sql::SqlResult<std::vector<wire::LockMessage>> ListLocks(
 }
 
 sql::SqlResult<std::vector<sql::LockRow>> LockViews::Locks() {
+  env::HoldLoopLock();
   SQL_ASSIGN_OR_RETURN(const auto entries,
                        ListLocks(lock_context_->services().txns->storage(),
                                  lock_context_->txn()->options().quorum_wait,
@@ -117,6 +119,7 @@ sql::SqlResult<std::vector<sql::LockRow>> LockViews::Locks() {
 }
 
 sql::SqlResult<std::vector<sql::ConflictRow>> LockViews::Conflicts() {
+  env::HoldLoopLock();
   constexpr int64_t kMicrosFrom1970To2000 = 946'684'800'000'000;
   SQL_ASSIGN_OR_RETURN_BASE(const auto records, lock_context_->manager().conflicts().Collect());
   const catalog::SnapshotPtr catalog = lock_context_->services().catalog->Latest();

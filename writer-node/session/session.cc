@@ -1,5 +1,6 @@
 #include "writer-node/session/session.h"
 
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/code/code_session.h"
@@ -238,6 +239,7 @@ void Session::ReportError(const SqlStatus& status) {
 }
 
 void Session::Notify(sql::NoticeLevel level, const sql::SqlError& notice) {
+  env::HoldLoopLock();
   const std::string& least = settings_.Text(SettingId::kClientMinMessages);
   pgwire::Severity severity = pgwire::Severity::kInfo;  // always sent
   switch (level) {

@@ -1,4 +1,5 @@
 // Implements SET, RESET, SHOW and DISCARD, and the functions on settings.
+#include "common/env/loop_lock.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -128,6 +129,7 @@ sql::SqlResult<std::optional<std::string>> Session::GetSetting(std::string_view 
 sql::SqlResult<std::string> Session::SetSetting(std::string_view name,
                                                 const std::optional<std::string>& value,
                                                 bool is_local) {
+  env::HoldLoopLock();
   SQL_RETURN_IF_ERROR(ChangeSetting(name, value, is_local));
   return settings_.Show(name);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/env/loop_lock.h"
 #include "common/sql/io.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/session/errors.h"
@@ -16,6 +17,7 @@ class PastRows final : public sql::TableFunctionRows {
   PastRows(std::unique_ptr<txn::Txn> txn, std::unique_ptr<executor::Execution> run,
            std::vector<sql::Type> types, sql::IoContext io)
       : txn_(std::move(txn)), run_(std::move(run)), types_(std::move(types)), io_(io) {}
+  ~PastRows() override { env::HoldLoopLock(); }  // for the end of the transaction
 
   sql::SqlResult<bool> Next(sql::Row* row) override {
     SQL_ASSIGN_OR_RETURN(const bool more, run_->Next(row));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/catalog/publications.h"
 #include "writer-node/catalog/virtual_replication.h"
 #include "writer-node/replication/hub.h"
@@ -35,6 +36,7 @@ ReplicationSession& Session::replication() {
 }
 
 sql::ReplicationAccess* Session::Replication() {
+  env::HoldLoopLock();
   return &replication();
 }
 
