@@ -1,6 +1,7 @@
 #include "writer-node/pgwire/connection.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "common/base/check.h"
 #include "common/env/fiber.h"
@@ -53,20 +54,20 @@ Status Connection::Lost(const Status& status) const {
 }
 
 Status Connection::Fill(size_t n) {
-  if (position_ == in_.size()) {
-    in_.clear();
-    position_ = 0;
+  if (position_ == filled_) {
+    position_ = filled_ = 0;
     if (in_.capacity() > kKeepBytes) Bytes().swap(in_);
   }
-  while (in_.size() - position_ < n) {
+  while (filled_ - position_ < n) {
     if (position_ > 0) {
-      in_.erase(0, position_);
+      filled_ -= position_;
+      std::memmove(in_.data(), in_.data() + position_, filled_);
       position_ = 0;
     }
     if (interrupted_ || ending_) return Cancelled("the read was interrupted");
     // By a write that failed, say: to read from it answers like an interrupt.
     if (stream_->closed()) return Unavailable("connection to client lost");
-    const size_t have = in_.size();
+    const size_t have = filled_;
     const size_t missing = n - have;
     // Never more than was asked for beyond one small buffer, and large messages in bounded steps.
     const size_t want = std::clamp(missing, kReadBytes, kReadBytesLarge);
@@ -75,7 +76,7 @@ Status Connection::Fill(size_t n) {
         RETURN_IF_ERROR(memory_check_(kMessageCopies * n - have));
       in_.reserve(std::max(have + want, 2 * have));
     }
-    in_.resize(have + want);
+    if (in_.size() < have + want) in_.resize(have + want);
     Result<size_t> got = 0;
     reading_ = true;
     if (deadline_) {
@@ -86,8 +87,8 @@ Status Connection::Fill(size_t n) {
       got = env::FiberRead(*stream_, in_.data() + have, want);
     }
     reading_ = false;
-    in_.resize(have + (got.ok() ? *got : 0));
     if (!got.ok()) return Lost(got.status());
+    filled_ += *got;
     if (*got == 0) {
       return Unavailable(have == 0 ? "the client closed the connection"
                                    : "the client closed the connection inside a message");
@@ -151,7 +152,7 @@ Result<FrontendType> Connection::PeekType() {
 }
 
 bool Connection::has_buffered_sync() const {
-  return ByteView(in_).substr(position_).starts_with(ByteView("S\0\0\0\4", 5));
+  return ByteView(in_).substr(position_, filled_ - position_).starts_with(ByteView("S\0\0\0\4", 5));
 }
 
 Status Connection::Flush() {

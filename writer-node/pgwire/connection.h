@@ -63,7 +63,7 @@ class Connection {
   // the connection, and so does the next one that would have to wait.
   void InterruptAll();
   // Bytes that were received and not read.
-  bool has_buffered_input() const { return position_ < in_.size(); }
+  bool has_buffered_input() const { return position_ < filled_; }
   // The next message is a Sync, and ReadMessage() would not have to wait for it.
   bool has_buffered_sync() const;
 
@@ -104,7 +104,10 @@ class Connection {
   bool ending_ = false;  // InterruptAll()
   bool flushing_ = false;
   std::optional<env::MonotonicTime> deadline_;
-  Bytes in_;  // received; read up to position_
+  // Received up to filled_, and read up to position_. It keeps its size, because growing a string
+  // writes to all new bytes.
+  Bytes in_;
+  size_t filled_ = 0;
   size_t position_ = 0;
   std::function<Status(size_t)> memory_check_;
   Encoder out_;

@@ -234,6 +234,8 @@ Result<StartupPacket> DecodeStartup(ByteView body) {
 }
 
 bool ValidUtf8(std::string_view text) {
+  const auto is_ascii = [](char c) { return static_cast<uint8_t>(c - 1) < 0x7F; };  // and not NUL
+  text.remove_prefix(static_cast<size_t>(std::ranges::find_if_not(text, is_ascii) - text.begin()));
   while (!text.empty()) {
     size_t n = Utf8SequenceLength(text);
     if (n == 0) return false;
@@ -258,15 +260,17 @@ std::string_view SeverityName(Severity severity) {
 // -------------------------------------------------------------------------------------- Encoder
 
 Bytes Encoder::Take() {
+  constexpr size_t kShortAnswerBytes = 500;
   Bytes out;
+  out.reserve(kShortAnswerBytes);
   out.swap(buffer_);
   return out;
 }
 
 void Encoder::Begin(char type) {
-  buffer_.push_back(type);
-  start_ = buffer_.size();
-  buffer_.append(4, '\0');
+  const char header[5] = {type};
+  start_ = buffer_.size() + 1;
+  buffer_.append(header, sizeof header);
 }
 
 void Encoder::End() {
