@@ -120,6 +120,7 @@ Status Catalog::Load(std::chrono::milliseconds timeout) {
     published_.clear();
     published_.push_back({version, *snapshot});
     latest_ = *snapshot;
+    latest_views_.clear();
     broken_ = Status::Ok();
     loaded_ = true;
     for (const PendingChange& change : std::exchange(queued_, {})) {
@@ -158,6 +159,7 @@ Status Catalog::Apply(const PendingChange& change) {
   ASSIGN_OR_RETURN(SnapshotPtr next, published_.back().snapshot->With(views));
   published_.push_back({change.version, next});
   latest_ = std::move(next);
+  latest_views_.clear();
   return Status::Ok();
 }
 
@@ -178,6 +180,12 @@ void Catalog::OnGap(Version new_base) {
 
 SnapshotPtr Catalog::Latest() const {
   return latest_;
+}
+
+SnapshotPtr Catalog::LatestFor(Oid database) {
+  SnapshotPtr& view = latest_views_[database];
+  if (view == nullptr) view = latest_->ForDatabase(database);
+  return view;
 }
 
 Result<SnapshotPtr> Catalog::At(Version version) {

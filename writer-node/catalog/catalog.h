@@ -52,6 +52,8 @@ class Catalog : public storage_client::StreamObserver {
   // The catalog at the stream's position: for planning before a snapshot exists, and for logins.
   // Revalidate with ForTxn after the snapshot was taken. Never null after Start.
   SnapshotPtr Latest() const;
+  // Returns Latest() as seen from a database. The view is kept until the catalog changes.
+  SnapshotPtr LatestFor(Oid database);
   // The catalog a statement of the transaction sees: at its snapshot (taken now if need be), with
   // the transaction's own uncommitted DDL. Waits for the stream to reach the snapshot. Compare
   // pointers to see whether it is the same.
@@ -150,6 +152,7 @@ class Catalog : public storage_client::StreamObserver {
   std::deque<Published> published_;
   std::vector<PendingChange> queued_;  // arrived while loading
   SnapshotPtr latest_;
+  std::map<Oid, SnapshotPtr> latest_views_;  // by database
   bool loaded_ = false;
   bool loading_ = false;
   uint64_t gaps_ = 0;  // OnGap calls, so that a load knows it was overtaken

@@ -34,6 +34,7 @@ bool Session::UseParameterizedPlan(std::string_view text, Portal* portal) {
   const planner::Plan& plan = **planned;
   const sql::IoContext io = Io();
   std::vector<sql::Datum> params;
+  params.reserve(shape->values.size());
   for (size_t i = 0; i < shape->values.size(); ++i) {
     const sql::Type type{plan.param_types[i].oid};
     if (!ReadsLikeLiteral(type)) return false;

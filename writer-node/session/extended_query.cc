@@ -112,6 +112,7 @@ sql::SqlResult<std::vector<sql::Datum>> Session::BindParameters(
                                   " parameters, but prepared statement requires " +
                                   std::to_string(wanted));
   }
+  values.reserve(wanted);
   const sql::IoContext io = Io();
   for (size_t i = 0; i < wanted; ++i) {
     if (!message.params[i]) {
@@ -152,12 +153,11 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
   portal.param_types = prepared->param_types;
   portal.result_types = prepared->result_types;
   size_t columns = 0;
-  std::vector<sql::Type> types;
+  planner::PlanRef plan;
   if (QueryPtr* planned = PlannedPart(&prepared->query)) {
-    SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, PlanForDescribe(planned, &prepared->param_types));
-    types = plan->param_types;
+    SQL_ASSIGN_OR_RETURN(plan, PlanForDescribe(planned, &prepared->param_types));
     // Before the formats, of which the client sends one for each column that it knows.
-    if (prepared->result_types && *prepared->result_types != ResultTypes(*plan)) {
+    if (prepared->result_types && !HasResultTypes(*plan, *prepared->result_types)) {
       return ResultTypesChanged();
     }
     columns = plan->visible;
@@ -168,10 +168,12 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
     columns = rows ? described.size() : 0;
   }
   portal.query = prepared->query;
-  SQL_ASSIGN_OR_RETURN(portal.params, BindParameters(types, *message));
+  const std::vector<sql::Type> no_types;
+  SQL_ASSIGN_OR_RETURN(portal.params,
+                       BindParameters(plan != nullptr ? plan->param_types : no_types, *message));
   portal.created = StatementTimestamp();
   portal.savepoints = block_.savepoints();
-  portal.formats = message->result_formats;
+  portal.formats = std::move(message->result_formats);
   if (columns > 0 && portal.formats.size() > 1 && portal.formats.size() != columns) {
     return {"08P01", "bind message has " + std::to_string(portal.formats.size()) +
                          " result formats but query has " + std::to_string(columns) + " columns"};
@@ -194,32 +196,42 @@ sql::SqlStatus Session::DescribeQuery(QueryPtr* query, const std::vector<uint32_
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, PlanForDescribe(query, &param_types));
   columns->assign(plan->columns.begin(),
                   plan->columns.begin() + static_cast<ptrdiff_t>(plan->visible));
-  *has_rows = plan->command == planner::CommandKind::kSelect || plan->visible > 0;
+  *has_rows = PlanReturnsRows(*plan);
+  return {};
+}
+
+sql::SqlStatus Session::DescribePortal(Portal* portal) {
+  const parser::Statement* statement = portal->query->statement.get();
+  bool has_rows = false;
+  if (statement != nullptr && IsPlanned(*statement)) {
+    SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan,
+                         PlanForDescribe(&portal->query, &portal->param_types));
+    has_rows = PlanReturnsRows(*plan);
+    if (has_rows) SendPlanDescription(portal->query.get(), *plan, portal->formats);
+  } else {
+    std::vector<planner::OutputColumn> columns;
+    SQL_RETURN_IF_ERROR(DescribeQuery(&portal->query, portal->param_types, &columns, &has_rows));
+    if (has_rows) SendRowDescription(columns, columns.size(), portal->formats);
+  }
+  if (!has_rows) connection_.out().NoData();
   return {};
 }
 
 sql::SqlStatus Session::HandleDescribe(ByteView body) {
   Result<pgwire::NamedObject> message = pgwire::DecodeNamed(body);
   if (!message.ok()) return Malformed(message.status());
-  std::vector<pgwire::Format> formats;
+  if (message->portal) {
+    const auto found = portals_.find(message->name);
+    if (found != portals_.end()) return DescribePortal(&found->second);
+    return {"34000", "portal \"" + std::string(message->name) + "\" does not exist"};
+  }
+  SQL_ASSIGN_OR_RETURN(Prepared * prepared, FindPrepared(message->name));
   std::vector<planner::OutputColumn> columns;
   bool has_rows = false;
-  if (message->portal) {
-    auto it = portals_.find(message->name);
-    if (it == portals_.end()) {
-      return {"34000", "portal \"" + std::string(message->name) + "\" does not exist"};
-    }
-    Portal& portal = it->second;
-    formats = portal.formats;
-    SQL_RETURN_IF_ERROR(DescribeQuery(&portal.query, portal.param_types, &columns, &has_rows));
-  } else {
-    SQL_ASSIGN_OR_RETURN(Prepared * prepared, FindPrepared(message->name));
-    SQL_RETURN_IF_ERROR(
-        DescribeQuery(&prepared->query, prepared->param_types, &columns, &has_rows));
-    connection_.out().ParameterDescription(prepared->param_types);
-  }
+  SQL_RETURN_IF_ERROR(DescribeQuery(&prepared->query, prepared->param_types, &columns, &has_rows));
+  connection_.out().ParameterDescription(prepared->param_types);
   if (has_rows) {
-    SendRowDescription(columns, columns.size(), formats);
+    SendRowDescription(columns, columns.size(), {});
   } else {
     connection_.out().NoData();
   }
@@ -235,8 +247,7 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
   if (it == portals_.end()) return {"34000", "portal \"" + name + "\" does not exist"};
   Portal& portal = it->second;
   NoteQuery(portal.query->text);
-  Portal counted;  // the statement may close its own portal
-  counted.query = portal.query;
+  const QueryPtr query = portal.query;  // the statement may close its own portal
   const parser::Statement* statement = portal.query->statement.get();
   bool auto_commit = false;
   if (block_.state() == IdleState() && statement != nullptr &&
@@ -252,23 +263,21 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
     auto_commit = *next == pgwire::FrontendType::kSync;
   }
   Outcome outcome;
-  SqlStatus status = RunInTransaction(
-      [&](Outcome* o) {
-        if (auto_commit && !portal.cursor) {
-          portal.run.reset();
-          portal.kept.Clear();
-          portal.started = portal.done = false;
-        }
-        return RunPortal(&portal, limit, auto_commit, o);
-      },
-      auto_commit, &outcome);
-  SQL_RETURN_IF_ERROR(status);
+  const auto work = [&](Outcome* result) {
+    if (auto_commit && !portal.cursor) {
+      portal.run.reset();
+      portal.kept.Clear();
+      portal.started = portal.done = false;
+    }
+    return RunPortal(&portal, limit, auto_commit, result);
+  };
+  SQL_RETURN_IF_ERROR(RunInTransaction(std::cref(work), auto_commit, &outcome));
   if (outcome.empty) {
     connection_.out().EmptyQueryResponse();
   } else if (outcome.suspended) {
     connection_.out().PortalSuspended();
   } else {
-    CountStatement(counted, outcome);
+    CountStatement(*query, {}, outcome);
     connection_.out().CommandComplete(outcome.tag);
   }
   if (block_.state() == IdleState()) DropTransactionPortals();

@@ -117,12 +117,29 @@ std::vector<std::string> Session::SearchPath(bool with_implicit) {
 sql::SqlStatus Session::CheckPrivileges(const planner::Plan& plan,
                                         const catalog::CatalogSnapshot& snapshot) {
   SQL_RETURN_IF_ERROR(CheckPlanPrivileges(plan, snapshot, current_role()));
+  NoteWrittenTables(plan);
+  return {};
+}
+
+// The answer follows from the plan, the catalog and the role alone, and GRANT, REVOKE and changes
+// of roles all give the catalog a new number.
+sql::SqlStatus Session::CheckQueryPrivileges(Query* query,
+                                             const catalog::CatalogSnapshot& snapshot) {
+  const std::pair<uint64_t, catalog::Oid> asked(snapshot.number(), current_role());
+  if (query->memo.allowed_for != asked) {
+    SQL_RETURN_IF_ERROR(CheckPlanPrivileges(*query->plan, snapshot, asked.second));
+    query->memo.allowed_for = asked;
+  }
+  NoteWrittenTables(*query->plan);
+  return {};
+}
+
+void Session::NoteWrittenTables(const planner::Plan& plan) {
   for (const binder::RequiredPrivilege& required : plan.privileges) {
     if ((required.privileges & (binder::kNeedsInsert | binder::kNeedsUpdate)) != 0) {
       written_tables_.push_back(required.object);
     }
   }
-  return {};
 }
 
 }  // namespace borealis::session

@@ -1,13 +1,14 @@
 #include "writer-node/session/literals.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 
 #include "common/sql/types.h"
 
 namespace borealis::session {
 namespace {
+
+constexpr size_t kUsualTokens = 48, kUsualLiterals = 8;
 
 struct Token {
   enum class Kind : uint8_t { kName, kNumber, kString, kSymbol };
@@ -16,8 +17,11 @@ struct Token {
 
   // `word` is in lower case.
   bool Is(std::string_view word) const {
-    return std::ranges::equal(text, word,
-                              [](unsigned char a, char b) { return std::tolower(a) == b; });
+    if (text.size() != word.size()) return false;
+    for (size_t i = 0; i < word.size(); ++i) {
+      if (text[i] != word[i] && (text[i] < 'A' || text[i] > 'Z' || text[i] + 32 != word[i])) return false;
+    }
+    return true;
   }
 };
 
@@ -27,7 +31,20 @@ bool IsDigit(char c) {
 
 bool IsNameCharacter(char c) {
   const auto byte = static_cast<unsigned char>(c);
-  return std::isalnum(byte) != 0 || c == '_' || byte >= 0x80;
+  return ((byte | 32) >= 'a' && (byte | 32) <= 'z') || IsDigit(c) || c == '_' || byte >= 0x80;
+}
+
+bool IsBlank(char c) {
+  return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+// As in PostgreSQL, the signs at the end of a run of SQL's own operator characters are not part of
+// the operator: `a=-1` compares with -1.
+std::string_view WithoutTrailingSigns(std::string_view symbol) {
+  const auto ends_with_sign = [&symbol] { return symbol.back() == '+' || symbol.back() == '-'; };
+  if (symbol.size() < 2 || symbol.find_first_of("~!@#%^|?") != std::string_view::npos) return symbol;
+  while (symbol.size() > 1 && ends_with_sign()) symbol.remove_suffix(1);
+  return symbol;
 }
 
 // Returns the length of the quoted token at the front, in which a quote is doubled; 0 if it is
@@ -70,13 +87,18 @@ Token FirstToken(std::string_view text, bool sign_allowed) {
   });
   const bool comment =
       symbol.find("--") != std::string_view::npos || symbol.find("/*") != std::string_view::npos;
-  return {Token::Kind::kSymbol, comment ? "" : symbol};
+  return {Token::Kind::kSymbol, comment ? "" : WithoutTrailingSigns(symbol)};
 }
 
 // Leaves out a final semicolon. Returns no tokens for a text that it cannot be sure of.
 std::vector<Token> Tokenize(std::string_view text) {
   std::vector<Token> tokens;
-  for (size_t at = 0; (at = text.find_first_not_of(" \t\r\n", at)) != std::string_view::npos;) {
+  tokens.reserve(kUsualTokens);
+  for (size_t at = 0; at < text.size();) {
+    if (IsBlank(text[at])) {
+      ++at;
+      continue;
+    }
     const Token last = tokens.empty() ? Token() : tokens.back();
     const Token token =
         FirstToken(text.substr(at), last.Is("=") || last.Is("+") || last.Is("(") || last.Is(","));
@@ -105,7 +127,7 @@ bool FollowsColumn(const std::vector<Token>& tokens, size_t i) {
 void AddParameter(const Token& token, ParameterizedText* out) {
   const std::string_view text = token.text;
   std::string& value = out->values.emplace_back();
-  out->text += " $" + std::to_string(out->values.size()) + " ";
+  out->text.append(" $").append(std::to_string(out->values.size())).push_back(' ');
   if (token.kind == Token::Kind::kString) {
     for (size_t i = 1; i + 1 < text.size(); i += text[i] == '\'' ? 2 : 1) value += text[i];
     out->types.push_back(0);
@@ -132,6 +154,9 @@ std::optional<ParameterizedText> ParameterizeLiterals(std::string_view text) {
     return std::nullopt;
   }
   ParameterizedText out;
+  out.text.reserve(text.size() + 4 * kUsualLiterals);
+  out.types.reserve(kUsualLiterals);
+  out.values.reserve(kUsualLiterals);
   size_t copied = 0;
   int depth = 0;
   bool in_values = false;

@@ -23,6 +23,7 @@ TEST(ParameterizeLiterals, TakesWholeOperands) {
   EXPECT_EQ(Extracted("INSERT INTO t VALUES (1.50, '', f(2), ARRAY[3, 4, 5]), (-2147483648)"),
             "1.50:1700 :0 -2147483648:23");
   EXPECT_EQ(Extracted("INSERT INTO t VALUES (1) ON CONFLICT (a) WHERE b = 2 DO NOTHING"), "1:23");
+  EXPECT_EQ(Extracted("UPDATE t SET a=a+-7 WHERE k=-1"), "-7:23 -1:23");
   EXPECT_EQ(ParameterizeLiterals("DELETE FROM t WHERE a = 1")->text,
             ParameterizeLiterals("DELETE FROM t WHERE a = 22")->text);
 }
@@ -34,7 +35,7 @@ TEST(ParameterizeLiterals, LeavesAllElse) {
         "SELECT a FROM t WHERE a = E'x'", "SELECT a FROM t WHERE a = date '2024-01-01'",
         "SELECT a FROM t WHERE a = 'x'\n'y'", "SELECT a FROM t WHERE a = 'open",
         "SELECT a FROM t -- WHERE a = 1", "SELECT $$ WHERE a = 1, $$",
-        "SELECT a FROM t WHERE a = 1; SELECT 2", "SET work_mem = 100"}) {
+        "SELECT a FROM t WHERE a = 1; SELECT 2", "SELECT a FROM t WHERE a!=-1", "SELECT a FROM t WHERE a<=-1", "UPDATE t SET a=a--1", "SET work_mem = 100"}) {
     EXPECT_EQ(Extracted(text), "none") << text;
   }
 }

@@ -149,10 +149,9 @@ void Session::ConnectClusterViews() {
   virtual_tables_.index_builds = [cluster] { return AsSqlResult(cluster->IndexBuilds()); };
 }
 
-void Session::CountStatement(const Portal& portal, const Outcome& outcome) {
-  Query& query = *portal.query;
+void Session::CountStatement(Query& query, std::string_view literal_text, const Outcome& outcome) {
   if (query.normalized == nullptr) {
-    std::string_view text = portal.literal_text.empty() ? query.own_text : portal.literal_text;
+    std::string_view text = literal_text.empty() ? query.own_text : literal_text;
     if (text.empty()) text = query.text;
     // Utility statements keep their constants, as in PostgreSQL, unless one may be a password.
     const bool secret = query.statement->kind == parser::StatementKind::kCreateRole ||

@@ -1,6 +1,7 @@
 #include "writer-node/session/plan_cache.h"
 
 #include <algorithm>
+#include <span>
 
 #include "writer-node/binder/binder.h"
 #include "writer-node/parser/ast_code.h"
@@ -10,10 +11,11 @@
 namespace borealis::session {
 namespace {
 
-std::string CacheKey(std::string_view text, const std::vector<uint32_t>& types,
-                     const PlanScope& scope) {
-  std::string key;
-  key.reserve(text.size() + 64);
+// Returns *buffer.
+const std::string& CacheKey(std::string_view text, const std::vector<uint32_t>& types,
+                            const PlanScope& scope, std::string* buffer) {
+  std::string& key = *buffer;
+  key.clear();
   PutVarint(&key, types.size());
   for (uint32_t type : types) PutVarint(&key, type);
   PutVarint(&key, scope.database);
@@ -23,6 +25,12 @@ std::string CacheKey(std::string_view text, const std::vector<uint32_t>& types,
   for (const std::string& schema : scope.search_path) PutString(&key, schema);
   key += text;
   return key;
+}
+
+// Drivers number their savepoints, so those statements seldom come again.
+bool IsWorthCaching(const parser::Statement& statement) {
+  if (statement.kind != parser::StatementKind::kTransaction) return IsPlanned(statement);
+  return static_cast<const parser::TransactionStmt&>(statement).savepoint.empty();
 }
 
 std::vector<catalog::StatisticsPtr> StatisticsOf(const planner::Plan& plan,
@@ -150,6 +158,11 @@ std::vector<uint32_t> ResultTypes(const planner::Plan& plan) {
   return types;
 }
 
+bool HasResultTypes(const planner::Plan& plan, const std::vector<uint32_t>& types) {
+  return std::ranges::equal(std::span(plan.columns).first(plan.visible), types, {},
+                            [](const planner::OutputColumn& column) { return column.type.oid; });
+}
+
 sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPtr& catalog,
                                          const PlanScope& scope) {
   const auto stands = [&] {
@@ -171,6 +184,7 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
   planning.check_cancel = CancelCheckFor(scope, kPlanStepsPerCheck);
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound), planning));
   query->plan = plan;
+  query->memo = {};
   query->planned_for = catalog->number();
   query->planned_scope = scope;
   query->planned_scope.requester = {};  // the query outlives the session
@@ -192,7 +206,7 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
   auto plan = PlanFor(query->get(), catalog, scope);
   if ((*query)->variables != nullptr) return plan;
   // What is wrong may be just what was inferred.
-  if (plan.ok() ? ParamTypes(**plan) == param_types : (*query)->given_types == param_types) {
+  if (plan.ok() ? std::ranges::equal((*plan)->param_types, param_types, {}, &sql::Type::oid) : (*query)->given_types == param_types) {
     return plan;
   }
   QueryPtr own = MakeQuery((*query)->text, (*query)->statement, param_types);
@@ -205,7 +219,7 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
 QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& types,
                          const PlanScope& scope) {
   const auto found =
-      text.size() > kTextBytesMax ? entries_.end() : entries_.find(CacheKey(text, types, scope));
+      text.size() > kTextBytesMax ? entries_.end() : entries_.find(CacheKey(text, types, scope, &key_));
   if (found == entries_.end()) {
     ++misses_;
     return nullptr;
@@ -217,9 +231,9 @@ QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& typ
 
 void PlanCache::Add(const QueryPtr& query, const PlanScope& scope) {
   const std::string_view text = query->text;
-  if (query->statement == nullptr || !IsPlanned(*query->statement) || text.size() > kTextBytesMax)
+  if (query->statement == nullptr || !IsWorthCaching(*query->statement) || text.size() > kTextBytesMax)
     return;
-  const auto [entry, added] = entries_.try_emplace(CacheKey(text, query->given_types, scope));
+  const auto [entry, added] = entries_.try_emplace(CacheKey(text, query->given_types, scope, &key_));
   if (!added) return;
   recent_.emplace_front(entry->first, query);
   entry->second = recent_.begin();

@@ -15,11 +15,13 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/bytes.h"
 #include "common/sql/error.h"
 #include "common/sql/session_context.h"
 #include "writer-node/binder/binder.h"
 #include "writer-node/catalog/snapshot.h"
 #include "writer-node/parser/parser.h"
+#include "writer-node/pgwire/messages.h"
 #include "writer-node/planner/plan.h"
 #include "writer-node/spill/workspace.h"
 
@@ -70,6 +72,12 @@ struct Query {
   uint64_t planned_for = 0;  // number of the newest catalog that the plan is known to stand for
   PlanScope planned_scope;
   std::vector<catalog::StatisticsPtr> planned_statistics;  // of the plan's dependencies
+  // What each execution would compute again from `plan`. Emptied when that is replaced.
+  struct Memo {
+    std::pair<uint64_t, catalog::Oid> allowed_for = {};  // a catalog's number, and a role
+    Bytes row_description = {};                          // the message, in UTF-8
+    std::vector<pgwire::Format> described_formats = {};
+  } memo;
 
   // Those of the function that runs the query, while it does. Null for a client's query.
   binder::Variables* variables = nullptr;
@@ -95,6 +103,11 @@ bool HasShadowedTable(const planner::Plan& plan, const catalog::CatalogSnapshot&
                       const PlanScope& scope);
 // Of the columns that the client sees.
 std::vector<uint32_t> ResultTypes(const planner::Plan& plan);
+bool HasResultTypes(const planner::Plan& plan, const std::vector<uint32_t>& types);
+// Returns true for a SELECT, also of no columns, and for a change with RETURNING.
+inline bool PlanReturnsRows(const planner::Plan& plan) {
+  return plan.command == planner::CommandKind::kSelect || plan.visible > 0;
+}
 // Makes or revalidates query->plan for the catalog and path. Errors of binding.
 sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPtr& catalog,
                                          const PlanScope& scope);
@@ -115,7 +128,8 @@ class PlanCache {
   explicit PlanCache(size_t entries_max) : entries_max_(entries_max) {}
   // Returns null if the text is not known.
   QueryPtr Find(std::string_view text, const std::vector<uint32_t>& types, const PlanScope& scope);
-  // Keeps a query whose text is that one statement, if it is planned and short enough.
+  // Keeps a query whose text is that one statement, if it is short enough, and either is planned or
+  // begins or ends a transaction.
   void Add(const QueryPtr& query, const PlanScope& scope);
   // A Query of one statement (42601 for several), parsed now or before.
   sql::SqlResult<QueryPtr> Parse(std::string_view text, const std::vector<uint32_t>& types,
@@ -130,6 +144,7 @@ class PlanCache {
   const size_t entries_max_;
   std::list<Entry> recent_;  // most recently used first
   std::unordered_map<std::string, std::list<Entry>::iterator> entries_;
+  std::string key_;  // a buffer for looking entries up
   uint64_t hits_ = 0;
   uint64_t misses_ = 0;
 };

@@ -32,5 +32,14 @@ TEST(PlanCache, KeepsPlansAndNoCatalogs) {
   EXPECT_NE(*anew, *plan);
 }
 
+TEST(PlanCache, KeepsBeginAndCommitButNoSavepoints) {
+  PlanCache cache(10);
+  for (const char* text : {"BEGIN", "COMMIT", "SAVEPOINT s1", "RELEASE s1", "SET work_mem = 100"}) {
+    ASSERT_TRUE(cache.Parse(text, {}, {}).ok());
+  }
+  EXPECT_EQ(cache.size(), 2U);
+  EXPECT_NE(cache.Find("COMMIT", {}, {}), nullptr);
+}
+
 }  // namespace
 }  // namespace borealis::session

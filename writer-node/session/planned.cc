@@ -49,7 +49,7 @@ sql::IoContext Session::Io() {
 }
 
 catalog::SnapshotPtr Session::LatestCatalog() {
-  return services_.catalog->Latest()->ForDatabase(database_oid_);
+  return services_.catalog->LatestFor(database_oid_);
 }
 
 sql::SqlResult<catalog::SnapshotPtr> Session::ExactCatalog() {
@@ -183,7 +183,7 @@ sql::SqlResult<planner::PlanRef> Session::PlanPortal(Portal* portal, bool auto_c
     return sql::InternalError("the literals no longer fit the parameters");
   }
   if (planned.ok() && portal->check_privileges) {
-    if (SqlStatus allowed = CheckPrivileges(**planned, *choice->snapshot); !allowed.ok())
+    if (SqlStatus allowed = CheckQueryPrivileges(portal->query.get(), *choice->snapshot); !allowed.ok())
       planned = std::move(allowed);
   }
   if (!planned.ok() && choice->exact) {
@@ -213,7 +213,7 @@ sql::SqlResult<planner::PlanRef> Session::PlanPortal(Portal* portal, bool auto_c
   }
   SQL_RETURN_IF_ERROR(CheckReadOnly(plan));
   if (plan.reads_virtual_tables) SQL_RETURN_IF_ERROR(RecordCatalogRead());
-  if (portal->result_types && *portal->result_types != ResultTypes(plan))
+  if (portal->result_types && !HasResultTypes(plan, *portal->result_types))
     return ResultTypesChanged();
   return planned;
 }

@@ -7,8 +7,9 @@ namespace {
 
 std::string TagOf(const planner::Plan& plan, uint64_t rows) {
   const bool insert = plan.command == planner::CommandKind::kInsert;
-  return std::string(planner::CommandName(plan.command)) + (insert ? " 0 " : " ") +
-         std::to_string(rows);
+  std::string tag = planner::CommandName(plan.command);
+  tag.append(insert ? " 0 " : " ").append(std::to_string(rows));
+  return tag;
 }
 
 }  // namespace
@@ -131,6 +132,23 @@ void Session::SendRowDescription(const std::vector<planner::OutputColumn>& colum
     fields.push_back(std::move(f));
   }
   connection_.out().RowDescription(fields);
+}
+
+void Session::SendPlanDescription(Query* query, const planner::Plan& plan,
+                                  const std::vector<pgwire::Format>& formats) {
+  pgwire::Encoder& out = connection_.out();
+  // Another session may have planned the query again while this one waited.
+  const bool shared =
+      query->plan.get() == &plan && !sql::NeedsConversion(settings_.client_encoding());
+  Query::Memo& memo = query->memo;
+  if (shared && !memo.row_description.empty() && memo.described_formats == formats) {
+    return out.Raw(memo.row_description);
+  }
+  const size_t start = out.size();
+  SendRowDescription(plan.columns, plan.visible, formats);
+  if (!shared) return;
+  memo.row_description = out.buffer().substr(start);
+  memo.described_formats = formats;
 }
 
 }  // namespace borealis::session

@@ -168,6 +168,9 @@ class Session final : public sql::SessionContext,
   std::vector<std::string> SearchPath(bool with_implicit) override;
   SqlStatus CheckPrivileges(const planner::Plan& plan,
                             const catalog::CatalogSnapshot& snapshot) override;
+  // Does the same for the query's plan, once for each catalog and role.
+  SqlStatus CheckQueryPrivileges(Query* query, const catalog::CatalogSnapshot& snapshot);
+  void NoteWrittenTables(const planner::Plan& plan);
 
   // ---- other_sessions.cc
   SqlStatus CheckMaySignal(catalog::Oid target_role, bool terminate);
@@ -178,7 +181,8 @@ class Session final : public sql::SessionContext,
                                 bool terminate) override;
   void ConnectClusterViews();
   // Counts a statement that has completed, for pg_stat_statements.
-  void CountStatement(const Portal& portal, const Outcome& outcome);
+  // `literal_text` is Portal::literal_text.
+  void CountStatement(Query& query, std::string_view literal_text, const Outcome& outcome);
   // Logs the statement that began last, if it was slow. `step` names the protocol's message.
   void LogIfSlow(std::string_view step, std::string_view text, const SqlStatus& status);
   SqlStatus ResetStatementStatistics(uint32_t role, uint32_t database, int64_t query_id) override;
@@ -242,6 +246,7 @@ class Session final : public sql::SessionContext,
   SqlStatus HandleParse(ByteView body);
   SqlStatus HandleBind(ByteView body);
   SqlStatus HandleDescribe(ByteView body);
+  SqlStatus DescribePortal(Portal* portal);
   SqlStatus HandleExecute(ByteView body);
   SqlStatus HandleClose(ByteView body);
   void HandleSync();
@@ -305,6 +310,9 @@ class Session final : public sql::SessionContext,
                     const sql::Row& row);
   void SendRowDescription(const std::vector<planner::OutputColumn>& columns, size_t visible,
                           const std::vector<pgwire::Format>& formats);
+  // Does the same for a plan of the query, which keeps the message for its next execution.
+  void SendPlanDescription(Query* query, const planner::Plan& plan,
+                           const std::vector<pgwire::Format>& formats);
   sql::IoContext Io();
 
   // ---- the catalog as a statement may see it

@@ -1,6 +1,5 @@
 #include "writer-node/session/settings.h"
 
-#include <array>
 #include <cctype>
 #include <cstdio>
 #include <cstdlib>
@@ -15,19 +14,6 @@ using sql::SqlStatus;
 
 constexpr size_t kCustomSettingsMax = 1000;
 constexpr size_t kCustomNameBytesMax = 255;
-
-size_t PositionOf(SettingId id) {
-  static const auto positions = [] {
-    std::array<size_t, static_cast<size_t>(SettingId::kOther)> made{};
-    const auto& all = SettingDefinitions();
-    for (size_t i = 0; i < all.size(); ++i) {
-      if (all[i].id != SettingId::kOther) made[static_cast<size_t>(all[i].id)] = i;
-    }
-    return made;
-  }();
-  BOREALIS_CHECK(id != SettingId::kOther);
-  return positions[static_cast<size_t>(id)];
-}
 
 SqlStatus UnknownSetting(std::string_view name) {
   return {"42704", "unrecognized configuration parameter \"" + std::string(name) + "\""};
@@ -66,6 +52,9 @@ Settings::Settings() : values_(SettingDefinitions().size()) {
   for (size_t i = 0; i < values_.size(); ++i) {
     Value& value = values_[i];
     value.definition = &SettingDefinitions()[i];
+    if (const SettingId id = value.definition->id; id != SettingId::kOther) {
+      positions_[static_cast<size_t>(id)] = static_cast<uint16_t>(i);
+    }
     value.reset.text = value.definition->default_text;
     value.reset.number = NumberOf(*value.definition, value.reset.text);
     value.reset.is_default = true;
@@ -82,6 +71,7 @@ void Settings::Store(size_t index, State state) {
   may_have_changes_ = may_have_changes_ || value.definition->report;
   const std::string& text = value.current.text;
   const SettingId id = value.definition->id;
+  if (id != SettingId::kOther) numbers_[static_cast<size_t>(id)] = value.current.number;
   if (id == SettingId::kSearchPath) {
     search_path_ = SplitNames(text).value_or(std::vector<std::string>{});
   } else if (id == SettingId::kClientEncoding) {
@@ -110,14 +100,6 @@ SqlResult<std::string> Settings::Show(std::string_view name) const {
   const Value& value = values_[*index];
   if (value.definition == nullptr) return value.current.text;
   return ShownSettingValue(*value.definition, value.current.text);
-}
-
-const std::string& Settings::Text(SettingId id) const {
-  return values_[PositionOf(id)].current.text;
-}
-
-int64_t Settings::Int(SettingId id) const {
-  return values_[PositionOf(id)].current.number;
 }
 
 std::vector<catalog::SettingRow> Settings::Describe() const {
@@ -256,6 +238,14 @@ SqlStatus Settings::SetAtStartup(std::string_view name, std::string_view text) {
 void Settings::SetInternal(SettingId id, std::string text, uint32_t role) {
   const size_t index = PositionOf(id);
   Value& value = values_[index];
+  // Each transaction sets its modes, mostly to those of the one before.
+  const auto has_text = [&text](const State& state) {
+    return !state.is_default && state.text == text;
+  };
+  if (!IsRoleSetting(id) && has_text(value.current) && has_text(value.session) &&
+      has_text(value.reset)) {
+    return;
+  }
   const int64_t number = IsRoleSetting(id) ? role : NumberOf(*value.definition, text);
   value.session = value.reset = State{std::move(text), number};
   Store(index, value.reset);

@@ -4,6 +4,7 @@
 // with its transaction.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -30,10 +31,10 @@ class Settings {
   // ---- values
   // Returns the value as SHOW displays it. Fails with 42704 for an unknown name.
   sql::SqlResult<std::string> Show(std::string_view name) const;
-  const std::string& Text(SettingId id) const;
+  const std::string& Text(SettingId id) const { return values_[PositionOf(id)].current.text; }
   bool Bool(SettingId id) const { return Int(id) != 0; }
   // Returns a number in the setting's unit; of kRole and kSessionAuthorization, the role's OID.
-  int64_t Int(SettingId id) const;
+  int64_t Int(SettingId id) const { return numbers_.at(static_cast<size_t>(id)); }
   // Returns the names in search_path, "$user" included.
   const std::vector<std::string>& search_path() const { return search_path_; }
   const sql::DateTimeSettings& date_time() const { return date_time_; }
@@ -99,6 +100,9 @@ class Settings {
     State current, session;
   };
 
+  static constexpr auto kIds = static_cast<size_t>(SettingId::kOther);
+
+  size_t PositionOf(SettingId id) const { return positions_.at(static_cast<size_t>(id)); }
   std::optional<size_t> IndexOf(std::string_view name) const;
   // Returns the index of a setting that the user may change; adds a custom one that is new.
   sql::SqlResult<size_t> IndexToChange(std::string_view name);
@@ -116,7 +120,9 @@ class Settings {
   bool session_changed_ = false;                    // by the open transaction
   std::shared_ptr<const ServerDefaults> defaults_;  // shared by all sessions; null: none
   bool may_have_changes_ = true;                    // for TakeChanges
-  // Derived from the current values.
+  std::array<uint16_t, kIds> positions_ = {};  // in values_, by SettingId
+  // Derived from the current values. Each statement reads a dozen numbers, so they lie together.
+  std::array<int64_t, kIds> numbers_ = {};
   std::vector<std::string> search_path_;
   sql::DateTimeSettings date_time_;
   const sql::Encoding* client_encoding_ = &sql::Utf8Encoding();

@@ -50,10 +50,7 @@ sql::SqlStatus Session::DescribeSimpleStatement(Portal* portal, bool auto_commit
   const parser::Statement& statement = *portal->query->statement;
   if (IsPlanned(statement)) {
     SQL_RETURN_IF_ERROR(StartPlanned(portal, auto_commit));
-    // A SELECT of no columns has a description too; a change without RETURNING has none.
-    if (portal->plan->visible > 0 || portal->plan->command == planner::CommandKind::kSelect) {
-      SendRowDescription(portal->plan->columns, portal->plan->visible, {});
-    }
+    if (PlanReturnsRows(*portal->plan)) SendPlanDescription(portal->query.get(), *portal->plan, {});
     return {};
   }
   std::vector<planner::OutputColumn> columns;
@@ -89,7 +86,7 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
   if (pooled_ != nullptr) pooled_->set_more_statements(!last);
   BeginStatement();
   Outcome outcome;
-  SqlStatus status = RunInTransaction(work, auto_commit, &outcome);
+  SqlStatus status = RunInTransaction(std::cref(work), auto_commit, &outcome);
   // The last statement is answered only once its transaction is decided.
   if (status.ok() && last && block_.state() == TransactionBlock::State::kImplicit) {
     StopRuns();
@@ -104,7 +101,7 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
     FailStatement(status);
     return false;
   }
-  CountStatement(*portal, outcome);
+  CountStatement(*portal->query, portal->literal_text, outcome);
   connection_.out().CommandComplete(outcome.tag);
   if (block_.state() == IdleState()) DropTransactionPortals();
   if (pooled_ != nullptr) pooled_->Report();

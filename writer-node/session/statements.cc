@@ -49,18 +49,18 @@ void Session::EndStatement() {
   if (cancel_ != CancelReason::kTerminate) cancel_ = CancelReason::kNone;
   written_tables_.clear();
   block_.EndStatement();
-  state_changed_ = services_.loop->clock().Wall();
+  const env::Duration took = services_.loop->clock().Monotonic() - statement_began_;
+  state_changed_ = statement_started_ + took;
   if (timeout_timer_ != env::TimerId::kNone) services_.loop->Cancel(timeout_timer_);
   timeout_timer_ = env::TimerId::kNone;
   statement_catalog_ = nullptr;  // an idle session would keep it from going
   SessionMetrics& metrics = manager_->metrics();
   metrics.statements.Add();
   // The operator checks declared databases and roles regularly, also in a cluster that is idle.
-  if (settings_.Text(SettingId::kApplicationName) != "borealis-operator") {
+  if (settings_.Text(SettingId::kApplicationName) != std::string_view("borealis-operator")) {
     metrics.client_statements.Add();
   }
-  metrics.statement_micros.Record(
-      static_cast<uint64_t>((services_.loop->clock().Monotonic() - statement_began_).count()));
+  metrics.statement_micros.Record(static_cast<uint64_t>(took.count()));
 }
 
 // Long computations call this. Timers and cancel requests run only if they let the loop turn.
