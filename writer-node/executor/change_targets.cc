@@ -1,6 +1,7 @@
 #include "writer-node/executor/change_targets.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include "writer-node/executor/constraint_errors.h"
 
@@ -231,8 +232,31 @@ SqlStatus ChangeTargets::CheckUnchanged(const PlacedChange& change, uint64_t sin
                                since, change.to == nullptr);
 }
 
+SqlStatus ChangeTargets::WriteToOneTable(std::span<PlacedChange> changes,
+                                         const std::vector<size_t>& positions) {
+  std::vector<RowChange> batch(positions.size());
+  const auto swap_rows = [&] {
+    for (size_t i = 0; i < positions.size(); ++i) {
+      PlacedChange& change = changes[positions[i]];
+      if (!change.moves()) batch[i].before.swap(change.rows.before);
+      batch[i].after.swap(change.rows.after);
+    }
+  };
+  TableWriter& writer = changes[positions[0]].target().writer;
+  swap_rows();
+  SqlStatus status = writer.Apply(batch);
+  swap_rows();
+  failed_at_ = positions[std::min(writer.failed_at(), positions.size() - 1)];
+  return status;
+}
+
 // Rows leave their partitions first, so that their keys are free for those that arrive.
 SqlStatus ChangeTargets::Write(std::span<PlacedChange> changes) {
+  if (rules_.family == nullptr && !changes.empty()) {
+    std::vector<size_t> all(changes.size());
+    std::iota(all.begin(), all.end(), 0);
+    return WriteToOneTable(changes, all);
+  }
   std::map<size_t, std::vector<size_t>> by_member;
   for (failed_at_ = 0; failed_at_ < changes.size(); ++failed_at_) {
     const PlacedChange& change = changes[failed_at_];
@@ -243,21 +267,8 @@ SqlStatus ChangeTargets::Write(std::span<PlacedChange> changes) {
         change.rows.before,
         change.from->FromNamed(change.to->AsNamed(change.rows.after, &buffer))));
   }
-  std::vector<RowChange> batch;
   for (const auto& [member, positions] : by_member) {
-    batch.assign(positions.size(), {});
-    const auto swap_rows = [&, &own = positions] {
-      for (size_t i = 0; i < own.size(); ++i) {
-        if (!changes[own[i]].moves()) batch[i].before.swap(changes[own[i]].rows.before);
-        batch[i].after.swap(changes[own[i]].rows.after);
-      }
-    };
-    TableWriter& writer = changes[positions[0]].target().writer;
-    swap_rows();
-    SqlStatus status = writer.Apply(batch);
-    swap_rows();
-    failed_at_ = positions[std::min(writer.failed_at(), positions.size() - 1)];
-    SQL_RETURN_IF_ERROR(std::move(status));
+    SQL_RETURN_IF_ERROR(WriteToOneTable(changes, positions));
   }
   return {};
 }

@@ -96,6 +96,8 @@ class ChangeTargets {
   SqlStatus CheckBounds(const Row& row);
   SqlStatus CheckStaysAfterTriggers(const PlacedChange& change);
   SqlResult<bool> Move(size_t member, PlacedChange* change);
+  // Writes the changes at `positions`, of which there is at least one.
+  SqlStatus WriteToOneTable(std::span<PlacedChange> changes, const std::vector<size_t>& positions);
   SqlStatus VisitQueue(const ChangeList& queue, const BatchVisitor& visit);
 
   ExecState* const state_;

@@ -36,8 +36,10 @@ SqlResult<bool> FireIfDue(const ExecContext& context, const TriggerEvent& event,
 }  // namespace
 
 sql::Row TriggerEvent::ToRow() const {
-  sql::Row row = {Datum::Int(table.value()), Datum::Int(trigger), Datum::Int(event),
-                  Datum::Int(std::ssize(old_row))};
+  sql::Row row;
+  row.reserve(kEventHeaderValues + old_row.size() + new_row.size());
+  row.assign({Datum::Int(table.value()), Datum::Int(trigger), Datum::Int(event),
+              Datum::Int(std::ssize(old_row))});
   row.insert(row.end(), old_row.begin(), old_row.end());
   row.insert(row.end(), new_row.begin(), new_row.end());
   return row;

@@ -53,10 +53,11 @@ SqlStatus DmlOp::Open() {
   SQL_RETURN_IF_ERROR(BeginChanges());
   SQL_RETURN_IF_ERROR(child_->Open());
   Spool inputs(state_);
-  for (Row row;;) {
+  for (;;) {
+    Row row;
     SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(&row));
     if (!more) break;
-    SQL_RETURN_IF_ERROR(inputs.Append(row));
+    SQL_RETURN_IF_ERROR(inputs.Append(std::move(row)));
   }
   if (BeforeImages* images = state_->before_images.get()) {
     if (state_->plan.subplans.empty() && !state_->plan.modifying_ctes) {
@@ -142,7 +143,10 @@ SqlStatus DmlOp::Return(const PlacedChange& change, const Row& input, uint32_t x
   if (counts_) state_->rows_affected++;
   if (node_.returning.empty()) return {};
   Row buffer;
-  Row all = change.target().AsNamed(change.row(), &buffer);
+  const Row& changed = change.target().AsNamed(change.row(), &buffer);
+  Row all;
+  all.reserve(changed.size() + input.size() + 2);
+  all.insert(all.end(), changed.begin(), changed.end());
   all.insert(all.end(), input.begin(), input.end());
   all.push_back(Datum::Int(xmax));
   all.push_back(Datum::Int(change.target().table().oid));
@@ -157,7 +161,8 @@ SqlStatus DmlOp::Return(const PlacedChange& change, const Row& input, uint32_t x
 const planner::DmlNode* MainDmlNode(const planner::Plan& plan) {
   if (plan.command == planner::CommandKind::kSelect) return nullptr;
   const planner::PlanNode* node = plan.root.get();
-  while (dynamic_cast<const planner::DmlNode*>(node) == nullptr) {
+  using enum planner::NodeKind;
+  while (node->kind != kInsert && node->kind != kUpdate && node->kind != kDelete && node->kind != kMerge) {
     node = static_cast<const planner::UnaryNode*>(node)->child.get();
   }
   return static_cast<const planner::DmlNode*>(node);

@@ -35,6 +35,8 @@ class InsertOp final : public DmlOp, public RowInserter {
   SqlStatus InsertTogether(std::span<const Row> inputs) {
     std::vector<PlacedChange> changes;
     std::vector<size_t> sources;  // positions in `inputs`, parallel to `changes`
+    changes.reserve(inputs.size());
+    sources.reserve(inputs.size());
     SqlStatus invalid;
     for (failed_at_ = 0; failed_at_ < inputs.size(); ++failed_at_) {
       SqlResult<PlacedChange> row = NewRow(inputs[failed_at_]);
@@ -64,10 +66,13 @@ class InsertOp final : public DmlOp, public RowInserter {
     if (node_.reads_between_writes && state_->before_images == nullptr)
       StatementChanges::Of(state_).HoldBackWrites();
     const bool resolves = insert_.on_conflict != planner::ConflictAction::kError;
-    return inputs.ForEachBatch(row_by_row_ ? 1 : kWriteBatchRows,
-                               [&](const std::vector<Row>& batch) {
-                                 return resolves ? ResolveBatch(batch) : InsertBatch(batch);
-                               });
+    const auto insert = [&](std::span<const Row> batch) {
+      return resolves ? ResolveBatch(batch) : InsertBatch(batch);
+    };
+    if (inputs.size() != 1) return inputs.ForEachBatch(row_by_row_ ? 1 : kWriteBatchRows, insert);
+    RowStore::Reader reader = inputs.NewReader();
+    SQL_ASSIGN_OR_RETURN(const Row* const only, reader.At(0));
+    return insert({only, 1});
   }
 
   // Returns a change without a table if the filter or a trigger rejects the row.

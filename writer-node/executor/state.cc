@@ -30,6 +30,9 @@ void ExecState::ResetForTurn() {
 }
 
 const catalog::TableCodec& ExecState::codec(const catalog::TablePtr& table) {
+  for (const catalog::TableCodec& planned : plan.codecs) {
+    if (&planned.table() == table.get()) return planned;
+  }
   auto& codec = codecs_[table.get()];
   if (codec == nullptr) codec = std::make_unique<catalog::TableCodec>(*table);
   return *codec;

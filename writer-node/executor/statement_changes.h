@@ -6,7 +6,7 @@
 // of any length needs no recursion.
 #pragma once
 
-#include <deque>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -75,7 +75,7 @@ class StatementChanges {
   ExecState* const state_;
   bool hold_back_;
   spill::SpillMap held_back_;  // to u8 access kind, u8 1 for a put, and the value
-  std::deque<ChangeEvents> queue_;
+  std::list<ChangeEvents> queue_;
   bool changed_again_ = false;  // a referential action has changed rows
 };
 

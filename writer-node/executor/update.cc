@@ -18,7 +18,7 @@ class ChangingOp : public DmlOp {
 
   // Returns whether the statement has not changed this row before, and notes it as changed.
   SqlResult<bool> IsFirstChange(const PlacedChange& change, KeySet* changed) {
-    if (table().is_view()) return true;
+    if (table().is_view() || !may_repeat_) return true;
     const Bytes key = change.from->writer.codec().PrimaryKey(change.rows.before.data());
     SQL_ASSIGN_OR_RETURN(const bool by_other, ChangedByOtherPart(key));
     if (by_other) return false;
@@ -33,7 +33,15 @@ class ChangingOp : public DmlOp {
   }
 
  private:
+  // A scan of the table itself yields each row once.
+  bool ChildIsScan() const {
+    using enum planner::NodeKind;
+    const planner::NodeKind kind = node_.child->kind;
+    return node_.kind != kMerge && (kind == kPointGet || kind == kIndexScan || kind == kTableScan);
+  }
+
   SqlStatus Run(const Spool& inputs) final {
+    may_repeat_ = state_->plan.modifying_ctes || (inputs.size() > 1 && !ChildIsScan());
     KeySet changed(*state_);
     RowStore::Reader reader = inputs.NewReader();
     for (size_t i = 0; i < inputs.size(); ++i) {
@@ -54,6 +62,8 @@ class ChangingOp : public DmlOp {
     // A BEFORE STATEMENT trigger may have changed some of the rows.
     return state_->plan.code.runs ? targets_.WriteQueued(0) : targets_.WriteQueued();
   }
+
+  bool may_repeat_ = true;  // a row may come twice, or may have been changed by a WITH query
 };
 
 class UpdateOrDeleteOp final : public ChangingOp {

@@ -26,6 +26,7 @@
 #include "writer-node/binder/code_use.h"
 #include "writer-node/binder/cursor_key.h"
 #include "writer-node/binder/privileges.h"
+#include "writer-node/catalog/row_keys.h"
 #include "writer-node/planner/plan_dml.h"
 #include "writer-node/planner/plan_node.h"
 #include "writer-node/planner/plan_scan.h"
@@ -226,6 +227,8 @@ struct Plan {
   // Those of them that have rows which it reads, locks or changes. The others are there for their
   // foreign keys.
   std::vector<catalog::TablePtr> accessed;
+  // Of the first few of its tables. An execution makes those of the others when it needs them.
+  std::vector<catalog::TableCodec> codecs;
   std::vector<binder::RequiredPrivilege> privileges;  // to check at each execution
   // User-defined types that it names or that its columns have: plan again when one changes.
   std::vector<sql::TypeOid> types;

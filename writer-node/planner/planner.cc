@@ -75,6 +75,16 @@ void CopyDependencies(binder::Statement* statement, Plan* plan) {
   }
 }
 
+void MakeCodecs(Plan* plan) {
+  constexpr size_t kCodecsMax = 8;
+  const auto& tables = plan->dependencies.size() <= kCodecsMax ? plan->dependencies : plan->accessed;
+  plan->codecs.reserve(std::min(tables.size(), kCodecsMax));
+  for (const catalog::TablePtr& table : tables) {
+    if (plan->codecs.size() == kCodecsMax) break;
+    if (!table->is_virtual && table->has_storage()) plan->codecs.emplace_back(*table);
+  }
+}
+
 }  // namespace
 
 Planner::Planner(binder::Statement* statement, const PlannerOptions& options)
@@ -105,6 +115,7 @@ std::shared_ptr<Plan> Planner::Run() {
   plan_->code = std::move(statement_->code);
   plan_->point_access_only = !plan_->code.runs && ReadsPointsOnly(*plan_);
   CopyDependencies(statement_, plan_.get());
+  MakeCodecs(plan_.get());
   return plan_;
 }
 
