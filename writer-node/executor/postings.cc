@@ -33,12 +33,13 @@ class TermPostings final : public Postings {
         spec_{prefix_, wire::PrefixEnd(prefix_), false, kFirstPostingsPage} {}
 
   NextPosting Seek(const Bytes& from) override {
-    const Bytes wanted = prefix_ + from;
     while (true) {
-      while (next_ < page_.size() && page_[next_].key < wanted) ++next_;
-      if (next_ < page_.size()) return std::optional(page_[next_].key.substr(prefix_.size()));
+      for (; next_ < page_.size(); ++next_) {
+        const ByteView row = ByteView(page_[next_].key).substr(prefix_.size());
+        if (row >= from) return std::optional<Bytes>(row);
+      }
       if (!more_) return std::optional<Bytes>();
-      spec_.start = std::max(spec_.start, wanted);
+      spec_.start = std::max(spec_.start, prefix_ + from);
       SQL_ASSIGN_OR_RETURN(txn::ScanPage page, ScanPostings(state_, spec_));
       page_ = std::move(page.rows);
       next_ = 0;
@@ -142,6 +143,7 @@ class PostingsOpener {
       if (list != nullptr) lists.push_back(std::move(list));
     }
     if (lists.empty() && all_of) return PostingsPtr();
+    if (lists.size() == 1) return std::move(lists[0]);
     return PostingsPtr(std::make_unique<CombinedPostings>(all_of, std::move(lists)));
   }
 

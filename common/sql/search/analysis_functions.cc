@@ -1,6 +1,7 @@
 // Defines the functions that turn text into vectors and queries, and those that show how.
 #include <algorithm>
 
+#include "common/sql/eval_internal.h"
 #include "common/sql/json/json_value.h"
 #include "common/sql/json/jsonb.h"
 #include "common/sql/search/analysis.h"
@@ -67,11 +68,45 @@ SqlResult<TsQuery> TextToTsQuery(const TsConfiguration& config, QuerySyntax synt
   return map({kLexeme, std::string(text)});
 }
 
+SqlResult<std::string> DefaultTsConfigurationName(CallInfo& call) {
+  SQL_SESSION_OR_RETURN(session);
+  SQL_ASSIGN_OR_RETURN(auto name, session->GetSetting("default_text_search_config", false));
+  return std::move(name).value_or("");
+}
+
+SqlResult<Datum> MakeTsQuery(CallInfo& call, QuerySyntax syntax, const Datum* a) {
+  SQL_ASSIGN_OR_RETURN(const TsConfiguration* config, TakeTsConfiguration(call, &a));
+  SQL_ASSIGN_OR_RETURN(const TsQuery query, TextToTsQuery(*config, syntax, a[0].string_value()));
+  return TsQueryDatum(query);
+}
+
+// Returns the last argument if it is a literal or a parameter, and so the same for many rows.
+const Expr* RepeatedTextOf(const CallInfo& call) {
+  if (call.args.empty()) return nullptr;
+  const Expr* text = call.args.back().get();
+  if (text->kind == ExprKind::kRelabel) text = text->args[0].get();
+  return text->kind == ExprKind::kConst || text->kind == ExprKind::kParam ? text : nullptr;
+}
+
+// A search, its rank and its headline ask for the same query in each row, so the last one is kept
+// with all that it follows from.
 template <QuerySyntax kSyntax>
 SqlStatus ToTsQuery(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  SQL_ASSIGN_OR_RETURN(const TsConfiguration* config, TakeTsConfiguration(call, &a));
-  SQL_ASSIGN_OR_RETURN(const TsQuery query, TextToTsQuery(*config, kSyntax, a[0].string_value()));
-  *out = TsQueryDatum(query);
+  const Expr* const text = RepeatedTextOf(call);
+  if (text == nullptr) {
+    SQL_ASSIGN_OR_RETURN(*out, MakeTsQuery(call, kSyntax, a));
+    return {};
+  }
+  SQL_ASSIGN_OR_RETURN(std::string key, n == 1 ? DefaultTsConfigurationName(call)
+                                               : std::to_string(a[0].int_value()));
+  key.append({'\0', static_cast<char>(kSyntax)}).append(a[n - 1].string_value());
+  const Datum input = Datum::String(key);
+  CachedResult& cached = CachedResultOf(*text, call.context);
+  if (!cached.IsFor(*text, input)) {
+    SQL_ASSIGN_OR_RETURN(const Datum query, MakeTsQuery(call, kSyntax, a));
+    cached.Set(*text, input, query);
+  }
+  *out = cached.output;
   return {};
 }
 
@@ -246,9 +281,8 @@ SqlResult<const TsConfiguration*> TakeTsConfiguration(CallInfo& call, const Datu
   if (!call.function.args.empty() && call.function.args[0] == oid::kRegconfig) {
     return FindTsConfiguration(static_cast<uint32_t>((*args)++->int_value()), false);
   }
-  SQL_SESSION_OR_RETURN(session);
-  SQL_ASSIGN_OR_RETURN(const auto name, session->GetSetting("default_text_search_config", false));
-  SQL_ASSIGN_OR_RETURN(const Datum id, TextInput({oid::kRegconfig}, name.value_or("")));
+  SQL_ASSIGN_OR_RETURN(const std::string name, DefaultTsConfigurationName(call));
+  SQL_ASSIGN_OR_RETURN(const Datum id, TextInput({oid::kRegconfig}, name));
   return FindTsConfiguration(static_cast<uint32_t>(id.int_value()), false);
 }
 
