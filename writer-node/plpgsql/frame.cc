@@ -20,6 +20,29 @@ const char* TriggerEventWord(uint32_t event) {
                                               : "TRUNCATE";
 }
 
+// Returns the variables that are the same in all firings of a trigger, by TriggerVariable.
+std::vector<Datum> TriggerValues(const executor::TriggerCall& call) {
+  const catalog::TriggerDescriptor& trigger = call.trigger;
+  std::vector<Datum> variables(kTgArgv + 1);
+  variables[kTgName] = Datum::String(trigger.name);
+  variables[kTgWhen] = Datum::String((trigger.type & catalog::kTriggerBefore) != 0    ? "BEFORE"
+                                     : (trigger.type & catalog::kTriggerInstead) != 0 ? "INSTEAD OF"
+                                                                                      : "AFTER");
+  variables[kTgLevel] =
+      Datum::String((trigger.type & catalog::kTriggerForEachRow) != 0 ? "ROW" : "STATEMENT");
+  variables[kTgRelid] = Datum::Int(call.table->oid);
+  variables[kTgRelname] = variables[kTgTableName] = Datum::String(call.table->name);
+  variables[kTgTableSchema] = Datum::String(call.table->schema);
+  variables[kTgNargs] = Datum::Int(std::ssize(trigger.arguments));
+  if (trigger.arguments.empty()) return variables;
+  std::vector<Datum> arguments;
+  for (const std::string& argument : trigger.arguments)
+    arguments.push_back(Datum::String(argument));
+  variables[kTgArgv] = Datum::Array(sql::oid::kText, std::move(arguments),
+                                    {{static_cast<int32_t>(trigger.arguments.size()), 0}});
+  return variables;
+}
+
 void AppendLine(std::string* text, const std::string& line) {
   if (text->size() > kContextBytesMax) return;
   if (!text->empty()) *text += '\n';
@@ -47,7 +70,6 @@ Frame::Frame(Runtime* runtime, Instance* instance, const CallSite& site)
 
 void Frame::SetTriggerVariables() {
   const executor::TriggerCall& call = *site_.trigger;
-  const catalog::TriggerDescriptor& trigger = call.trigger;
   Datum* variables = &values_[static_cast<size_t>(program_.trigger_variables)];
   const auto record = [this](const sql::Row* row) {
     if (row == nullptr) return Datum();
@@ -57,23 +79,13 @@ void Frame::SetTriggerVariables() {
   };
   variables[kNew] = record(call.new_row);
   variables[kOld] = record(call.old_row);
-  variables[kTgName] = Datum::String(trigger.name);
-  variables[kTgWhen] = Datum::String((trigger.type & catalog::kTriggerBefore) != 0    ? "BEFORE"
-                                     : (trigger.type & catalog::kTriggerInstead) != 0 ? "INSTEAD OF"
-                                                                                      : "AFTER");
-  variables[kTgLevel] =
-      Datum::String((trigger.type & catalog::kTriggerForEachRow) != 0 ? "ROW" : "STATEMENT");
+  if (instance_.trigger_table != call.table) {
+    instance_.trigger_table = call.table;
+    instance_.trigger_values = TriggerValues(call);
+  }
+  std::copy(instance_.trigger_values.begin() + kTgName, instance_.trigger_values.end(),
+            variables + kTgName);
   variables[kTgOp] = Datum::String(TriggerEventWord(call.event));
-  variables[kTgRelid] = Datum::Int(call.table->oid);
-  variables[kTgRelname] = variables[kTgTableName] = Datum::String(call.table->name);
-  variables[kTgTableSchema] = Datum::String(call.table->schema);
-  variables[kTgNargs] = Datum::Int(std::ssize(trigger.arguments));
-  if (trigger.arguments.empty()) return;
-  std::vector<Datum> arguments;
-  for (const std::string& argument : trigger.arguments)
-    arguments.push_back(Datum::String(argument));
-  variables[kTgArgv] = Datum::Array(sql::oid::kText, std::move(arguments),
-                                    {{static_cast<int32_t>(trigger.arguments.size()), 0}});
 }
 
 SqlStatus Frame::Run(Datum* out) {
@@ -129,6 +141,11 @@ Value Frame::Outputs() const {
 }
 
 SqlStatus Frame::ConvertResult(Value* value, std::string_view mismatch) {
+  if (value->datum.kind() == sql::DatumKind::kRecord && value->type.oid == result_type_.oid &&
+      result_type_.definition != nullptr &&
+      value->datum.record_value().definition == result_type_.definition) {
+    return {};
+  }
   if (sql::IsRecordType(result_type_) && !value->datum.is_null()) {
     if (value->datum.kind() != sql::DatumKind::kRecord)
       return {"42804", "cannot return non-composite value from function returning composite type"};

@@ -48,7 +48,13 @@ class Frame {
   SqlResult<Prepared*> Prepare(const Sql& sql);
   SqlResult<Prepared*> Plan(const Sql& sql);
   // Computes an expression. *type stays valid until the next one is computed.
-  SqlStatus Evaluate(const Sql& sql, Datum* value, const sql::Type** type);
+  SqlStatus Evaluate(const Sql& sql, Datum* value, const sql::Type** type) {
+    const Prepared& prepared = instance_.prepared[sql.id];
+    if (prepared.pure_epoch != epoch_) return PlanAndEvaluate(sql, value, type);
+    *type = &prepared.simple->type;
+    return sql::EvalInto(*prepared.simple, eval_, nullptr, value);
+  }
+  SqlStatus PlanAndEvaluate(const Sql& sql, Datum* value, const sql::Type** type);
   SqlStatus EvaluateAsQuery(const Sql& sql, Datum* value);
   SqlResult<Value> Evaluate(const Sql& sql);
   SqlResult<Datum> EvaluateAs(const Sql& sql, const sql::Type& type);

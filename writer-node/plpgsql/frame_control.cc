@@ -13,8 +13,11 @@ SqlStatus Frame::Exec(const Body& body) {
   for (const Statement& statement : body) {
     statement_ = &statement;
     SQL_RETURN_IF_ERROR(runtime_.CheckCancel(*eval_.session));
+    const Assign* const assign = std::get_if<Assign>(&statement.node);  // the most frequent
     SQL_RETURN_IF_ERROR(
-        std::visit([this](const auto& node) { return Exec(node); }, statement.node));
+        assign != nullptr
+            ? Exec(*assign)
+            : std::visit([this](const auto& node) { return Exec(node); }, statement.node));
     if (flow_ != Flow::kNext) break;
   }
   statement_ = outer;

@@ -39,6 +39,10 @@ class UsingVariables final : public binder::Variables {
   const executor::TriggerCall* const trigger_;
 };
 
+bool IsPure(const Prepared& prepared) {
+  return prepared.simple != nullptr && !prepared.plan->code.runs && !prepared.plan->calls_volatile;
+}
+
 // Returns the variable, or the field of one, that an argument of CALL is.
 std::optional<Target> TargetOfArgument(const sql::Expr& argument) {
   if (argument.kind == sql::ExprKind::kParam) return Target{static_cast<int>(argument.slot)};
@@ -69,7 +73,7 @@ SqlResult<Prepared*> Frame::Prepare(const Sql& sql) {
     if (SameLayout(ActualType(instance_.types[slot], value), type)) continue;
     prepared.query->ForgetPlan();
     prepared.records.clear();
-    prepared.epoch = 0;
+    prepared.epoch = prepared.pure_epoch = 0;
     break;
   }
   return &prepared;
@@ -83,16 +87,17 @@ SqlResult<Prepared*> Frame::Plan(const Sql& sql) {
     SQL_ASSIGN_OR_RETURN(prepared->plan, host_.Plan(*prepared->query, variables));
     prepared->simple = SimpleExpression(*prepared->plan);
     prepared->epoch = epoch_;
+    prepared->pure_epoch = IsPure(*prepared) && prepared->records.empty() ? epoch_ : 0;
   }
   running_sql_ = nullptr;
   return prepared;
 }
 
-SqlStatus Frame::Evaluate(const Sql& sql, Datum* value, const sql::Type** type) {
+SqlStatus Frame::PlanAndEvaluate(const Sql& sql, Datum* value, const sql::Type** type) {
   const Prepared& prepared = instance_.prepared[sql.id];
   if (prepared.epoch != epoch_ || !prepared.records.empty())
     SQL_RETURN_IF_ERROR(Plan(sql).status());
-  if (prepared.simple != nullptr && !prepared.plan->code.runs && !prepared.plan->calls_volatile) {
+  if (IsPure(prepared)) {
     *type = &prepared.simple->type;
     return sql::EvalInto(*prepared.simple, eval_, nullptr, value);
   }
@@ -187,7 +192,8 @@ SqlStatus Frame::WithQuery(const Command& command, const Runner& runner) {
 }
 
 SqlStatus Frame::RunCommand(const Command& command, QueryResult* result, const RowSink& sink) {
-  return WithQuery(command, [&](const QueryRun& run) { return host_.Run(run, result, sink); });
+  const auto runner = [&](const QueryRun& run) { return host_.Run(run, result, sink); };
+  return WithQuery(command, std::cref(runner));
 }
 
 // CALL and DO run here rather than as nested statements, so that they can end the transaction.

@@ -24,6 +24,9 @@ struct Prepared {
   planner::PlanRef plan;
   uint64_t epoch = 0;
   const sql::Expr* simple = nullptr;  // in `plan`, if that only computes one value
+  // Equals `epoch` if `simple` can be evaluated without checks: it runs no code, is not volatile,
+  // and reads no record variable whose type may change. Else 0.
+  uint64_t pure_epoch = 0;
   // The type of the rows of `row_plan`, as a record variable takes them.
   planner::PlanRef row_plan;
   sql::Type row_type;
@@ -40,6 +43,9 @@ struct Instance {
   std::vector<size_t> outputs;     // the variables that are OUT parameters
   std::vector<Prepared> prepared;  // by Sql::id
   Converter converter;
+  // Of a trigger: the variables that never differ, and the table that they were made for.
+  std::vector<Datum> trigger_values;
+  catalog::TablePtr trigger_table;
 };
 
 // Gives the program's variables their types. `arguments` has one type for each passed parameter;

@@ -58,7 +58,7 @@ class Runtime final : public sql::RoutineRunner {
   sql::SqlStatus Invoke(catalog::Oid routine, const Invocation& invocation, sql::Datum* out);
   // Lets other sessions run now and then, and fails once the statement is cancelled.
   sql::SqlStatus CheckCancel(sql::SessionContext& session) {
-    return ++steps_ % 16 == 0 ? session.CheckCancel() : sql::SqlStatus();
+    return ++steps_ % 32 == 0 ? session.CheckCancel() : sql::SqlStatus();
   }
 
   Host* const host_;

@@ -9,6 +9,13 @@
 namespace borealis::plpgsql {
 namespace {
 
+// All integer types are held alike, so such a cast changes nothing.
+bool WidensInteger(sql::TypeOid from, sql::TypeOid to) {
+  namespace oid = sql::oid;
+  return (from == oid::kInt4 && to == oid::kInt8) ||
+         (from == oid::kInt2 && (to == oid::kInt4 || to == oid::kInt8));
+}
+
 SqlResult<sql::ExprPtr> MakeCast(const sql::Type& from, const sql::Type& to) {
   sql::ExprPtr value = sql::MakeColumn(0, from);
   if (from.oid != sql::oid::kUnknown && sql::CanCoerce(from, to, sql::CastContext::kAssignment)) {
@@ -45,6 +52,7 @@ SqlStatus Converter::ConvertRecord(const sql::Type& from, const sql::Type& to,
 
 SqlStatus Converter::ConvertOther(const sql::Type& from, const sql::Type& to,
                                   sql::EvalContext& eval, Datum* value) {
+  if (WidensInteger(from.oid, to.oid)) return {};
   if (sql::IsRecordType(to) && (value->is_null() || value->kind() == sql::DatumKind::kRecord)) {
     if (!value->is_null()) SQL_RETURN_IF_ERROR(ConvertRecord(from, to, eval, value));
     return from.oid == to.oid ? SqlStatus() : sql::CheckDomain(to, *value, sql::IoOf(eval));
