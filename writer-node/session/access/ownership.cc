@@ -31,6 +31,26 @@ SqlStatus ForEachObjectAndDatabase(CatalogChange& change,
   return {};
 }
 
+// Unlike for a schema, it is the new owner who needs CREATE on the database.
+SqlStatus CheckMayGiveAwayPublication(CatalogChange& change,
+                                      const catalog::PublicationDescriptor& publication,
+                                      Oid owner) {
+  const catalog::RoleAccess& access = change.access();
+  if (access.superuser()) return {};
+  const catalog::SnapshotPtr snapshot = change.snapshot();
+  const catalog::RoleAccess new_owner(*snapshot, owner);
+  if (!access.unrestricted()) {
+    SQL_RETURN_IF_ERROR(access.RequireMemberOf(owner));
+    SQL_RETURN_IF_ERROR(new_owner.RequireOnDatabase(catalog::kCreatePrivilege));
+  }
+  if (new_owner.superuser() || (!publication.all_tables && publication.schemas.empty())) return {};
+  return SqlStatus("42501",
+                   "permission denied to change owner of publication " + InQuotes(publication.name))
+      .WithHint(std::string("The owner of a ") +
+                (publication.all_tables ? "FOR ALL TABLES" : "FOR TABLES IN SCHEMA") +
+                " publication must be a superuser.");
+}
+
 // Nobody may give away an object that the new owner could not have created.
 SqlStatus CheckMayGiveAway(CatalogChange& change, CatalogObject& object, Oid owner) {
   SQL_RETURN_IF_ERROR(change.RequireOwner(object));
@@ -40,14 +60,8 @@ SqlStatus CheckMayGiveAway(CatalogChange& change, CatalogObject& object, Oid own
     if (change.HasAttribute(&catalog::RoleDescriptor::create_db)) return {};
     return {"42501", "permission denied to change owner of database"};
   }
-  if (const auto* publication = object.As<catalog::PublicationDescriptor>();
-      publication != nullptr && (publication->all_tables || !publication->schemas.empty()) &&
-      !access.superuser() && !catalog::RoleAccess(*change.snapshot(), owner).superuser()) {
-    return SqlStatus("42501", "permission denied to change owner of publication " +
-                                  InQuotes(publication->name))
-        .WithHint(std::string("The owner of a ") +
-                  (publication->all_tables ? "FOR ALL TABLES" : "FOR TABLES IN SCHEMA") +
-                  " publication must be a superuser.");
+  if (const auto* publication = object.As<catalog::PublicationDescriptor>()) {
+    return CheckMayGiveAwayPublication(change, *publication, owner);
   }
   if (access.unrestricted()) return {};
   SQL_RETURN_IF_ERROR(access.RequireMemberOf(owner));
