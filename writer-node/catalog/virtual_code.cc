@@ -42,6 +42,7 @@ void AddParameterColumns(RowMaker& rows, const RoutineDescriptor& routine) {
 
 void PgTrigger(RowMaker& rows) {
   ForEachTable(rows, "tgrelid", "", [&rows](const TableDescriptor& table) {
+    AddInternalTriggers(rows, table);
     for (const TriggerDescriptor& trigger : table.triggers) {
       rows.Add()
           .Int("oid", trigger.oid)

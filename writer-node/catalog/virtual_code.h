@@ -12,6 +12,8 @@ namespace borealis::catalog {
 
 void AddUserProcedures(RowMaker& rows);
 void AddUserAggregates(RowMaker& rows);
+// Adds the rows of pg_trigger that stand for the table's constraints.
+void AddInternalTriggers(RowMaker& rows, const TableDescriptor& table);
 
 // Calls `depend(object, on, deptype)` for each row of pg_depend.
 using DependencySink =

@@ -164,9 +164,9 @@ std::span<const ColumnDescriptor> VisibleColumns(const TableDescriptor& table) {
   return {table.columns.data(), table.visible_columns()};
 }
 
-bool HasForeignKeyTriggers(const CatalogSnapshot& catalog, const TableDescriptor& table) {
+bool HasInternalTriggers(const CatalogSnapshot& catalog, const TableDescriptor& table) {
   for (const ConstraintDescriptor& constraint : table.constraints) {
-    if (constraint.type == ConstraintType::kForeignKey) return true;
+    if (constraint.type == ConstraintType::kForeignKey || constraint.deferrable) return true;
   }
   return !table.is_virtual && !catalog.ForeignKeysTo(table.id).empty();
 }

@@ -36,9 +36,9 @@ char RelationKindOf(const TableDescriptor& table);
 std::vector<const IndexDescriptor*> VisibleIndexes(const TableDescriptor& table);
 // Returns the columns that clients see: not a hidden row id.
 std::span<const ColumnDescriptor> VisibleColumns(const TableDescriptor& table);
-// Returns whether PostgreSQL would enforce a foreign key with triggers on the table. Clients look
-// for foreign keys only then.
-bool HasForeignKeyTriggers(const CatalogSnapshot& catalog, const TableDescriptor& table);
+// Returns whether PostgreSQL would enforce a foreign key or a deferrable key with triggers on the
+// table. Clients look for foreign keys only then.
+bool HasInternalTriggers(const CatalogSnapshot& catalog, const TableDescriptor& table);
 
 // Returns the key words of an action: "SET NULL".
 std::string_view ForeignKeyActionName(ForeignKeyAction action);

@@ -24,7 +24,7 @@ void SetTableClass(RowMaker& rows, const TableDescriptor& table, char kind) {
   rows.Bool("relhasindex", !VisibleIndexes(table).empty());
   rows.Bool("relhasrules", !table.is_virtual && (kind == 'v' || kind == 'm'));
   rows.Bool("relhastriggers",
-            !table.triggers.empty() || HasForeignKeyTriggers(rows.catalog(), table));
+            !table.triggers.empty() || HasInternalTriggers(rows.catalog(), table));
   rows.Bool("relrowsecurity", table.row_security)
       .Bool("relforcerowsecurity", table.force_row_security);
   rows.Bool("relhassubclass", !table.children.empty()).Bool("relispartition", table.is_partition());
@@ -281,8 +281,7 @@ void PgTables(RowMaker& rows) {
     rows.Add().Str("schemaname", table.schema).Str("tablename", table.name);
     rows.Str("tableowner", rows.RoleName(table.owner));
     rows.Bool("hasindexes", !VisibleIndexes(table).empty()).Bool("hasrules", false);
-    rows.Bool("hastriggers",
-              !table.triggers.empty() || HasForeignKeyTriggers(rows.catalog(), table));
+    rows.Bool("hastriggers", !table.triggers.empty() || HasInternalTriggers(rows.catalog(), table));
     rows.Bool("rowsecurity", table.row_security);
   });
 }

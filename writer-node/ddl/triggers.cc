@@ -218,7 +218,7 @@ SqlStatus AlterTablePart(Context& c, const parser::AlterTablePartStmt& statement
 SqlStatus SetTriggerState(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
   // In PostgreSQL, ALL includes the triggers that enforce foreign keys.
   if (command.cascade && command.number == 'D' &&
-      catalog::HasForeignKeyTriggers(c.catalog(), *table)) {
+      catalog::HasInternalTriggers(c.catalog(), *table)) {
     return sql::FeatureNotSupported("DISABLE TRIGGER ALL on a table with foreign keys")
         .WithHint("Use DISABLE TRIGGER USER, or defer the constraints.");
   }

@@ -162,7 +162,8 @@ const planner::DmlNode* MainDmlNode(const planner::Plan& plan) {
   if (plan.command == planner::CommandKind::kSelect) return nullptr;
   const planner::PlanNode* node = plan.root.get();
   using enum planner::NodeKind;
-  while (node->kind != kInsert && node->kind != kUpdate && node->kind != kDelete && node->kind != kMerge) {
+  while (node->kind != kInsert && node->kind != kUpdate && node->kind != kDelete &&
+         node->kind != kMerge) {
     node = static_cast<const planner::UnaryNode*>(node)->child.get();
   }
   return static_cast<const planner::DmlNode*>(node);

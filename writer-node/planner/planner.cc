@@ -77,7 +77,8 @@ void CopyDependencies(binder::Statement* statement, Plan* plan) {
 
 void MakeCodecs(Plan* plan) {
   constexpr size_t kCodecsMax = 8;
-  const auto& tables = plan->dependencies.size() <= kCodecsMax ? plan->dependencies : plan->accessed;
+  const auto& tables =
+      plan->dependencies.size() <= kCodecsMax ? plan->dependencies : plan->accessed;
   plan->codecs.reserve(std::min(tables.size(), kCodecsMax));
   for (const catalog::TablePtr& table : tables) {
     if (plan->codecs.size() == kCodecsMax) break;

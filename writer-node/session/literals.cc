@@ -19,7 +19,8 @@ struct Token {
   bool Is(std::string_view word) const {
     if (text.size() != word.size()) return false;
     for (size_t i = 0; i < word.size(); ++i) {
-      if (text[i] != word[i] && (text[i] < 'A' || text[i] > 'Z' || text[i] + 32 != word[i])) return false;
+      if (text[i] != word[i] && (text[i] < 'A' || text[i] > 'Z' || text[i] + 32 != word[i]))
+        return false;
     }
     return true;
   }
@@ -42,7 +43,8 @@ bool IsBlank(char c) {
 // the operator: `a=-1` compares with -1.
 std::string_view WithoutTrailingSigns(std::string_view symbol) {
   const auto ends_with_sign = [&symbol] { return symbol.back() == '+' || symbol.back() == '-'; };
-  if (symbol.size() < 2 || symbol.find_first_of("~!@#%^|?") != std::string_view::npos) return symbol;
+  if (symbol.size() < 2 || symbol.find_first_of("~!@#%^|?") != std::string_view::npos)
+    return symbol;
   while (symbol.size() > 1 && ends_with_sign()) symbol.remove_suffix(1);
   return symbol;
 }

@@ -35,7 +35,8 @@ TEST(ParameterizeLiterals, LeavesAllElse) {
         "SELECT a FROM t WHERE a = E'x'", "SELECT a FROM t WHERE a = date '2024-01-01'",
         "SELECT a FROM t WHERE a = 'x'\n'y'", "SELECT a FROM t WHERE a = 'open",
         "SELECT a FROM t -- WHERE a = 1", "SELECT $$ WHERE a = 1, $$",
-        "SELECT a FROM t WHERE a = 1; SELECT 2", "SELECT a FROM t WHERE a!=-1", "SELECT a FROM t WHERE a<=-1", "UPDATE t SET a=a--1", "SET work_mem = 100"}) {
+        "SELECT a FROM t WHERE a = 1; SELECT 2", "SELECT a FROM t WHERE a!=-1",
+        "SELECT a FROM t WHERE a<=-1", "UPDATE t SET a=a--1", "SET work_mem = 100"}) {
     EXPECT_EQ(Extracted(text), "none") << text;
   }
 }

@@ -206,7 +206,8 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
   auto plan = PlanFor(query->get(), catalog, scope);
   if ((*query)->variables != nullptr) return plan;
   // What is wrong may be just what was inferred.
-  if (plan.ok() ? std::ranges::equal((*plan)->param_types, param_types, {}, &sql::Type::oid) : (*query)->given_types == param_types) {
+  if (plan.ok() ? std::ranges::equal((*plan)->param_types, param_types, {}, &sql::Type::oid)
+                : (*query)->given_types == param_types) {
     return plan;
   }
   QueryPtr own = MakeQuery((*query)->text, (*query)->statement, param_types);
@@ -218,8 +219,9 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
 
 QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& types,
                          const PlanScope& scope) {
-  const auto found =
-      text.size() > kTextBytesMax ? entries_.end() : entries_.find(CacheKey(text, types, scope, &key_));
+  const auto found = text.size() > kTextBytesMax
+                         ? entries_.end()
+                         : entries_.find(CacheKey(text, types, scope, &key_));
   if (found == entries_.end()) {
     ++misses_;
     return nullptr;
@@ -231,9 +233,11 @@ QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& typ
 
 void PlanCache::Add(const QueryPtr& query, const PlanScope& scope) {
   const std::string_view text = query->text;
-  if (query->statement == nullptr || !IsWorthCaching(*query->statement) || text.size() > kTextBytesMax)
+  if (query->statement == nullptr || !IsWorthCaching(*query->statement) ||
+      text.size() > kTextBytesMax)
     return;
-  const auto [entry, added] = entries_.try_emplace(CacheKey(text, query->given_types, scope, &key_));
+  const auto [entry, added] =
+      entries_.try_emplace(CacheKey(text, query->given_types, scope, &key_));
   if (!added) return;
   recent_.emplace_front(entry->first, query);
   entry->second = recent_.begin();

@@ -183,7 +183,8 @@ sql::SqlResult<planner::PlanRef> Session::PlanPortal(Portal* portal, bool auto_c
     return sql::InternalError("the literals no longer fit the parameters");
   }
   if (planned.ok() && portal->check_privileges) {
-    if (SqlStatus allowed = CheckQueryPrivileges(portal->query.get(), *choice->snapshot); !allowed.ok())
+    if (SqlStatus allowed = CheckQueryPrivileges(portal->query.get(), *choice->snapshot);
+        !allowed.ok())
       planned = std::move(allowed);
   }
   if (!planned.ok() && choice->exact) {

@@ -120,7 +120,7 @@ class Settings {
   bool session_changed_ = false;                    // by the open transaction
   std::shared_ptr<const ServerDefaults> defaults_;  // shared by all sessions; null: none
   bool may_have_changes_ = true;                    // for TakeChanges
-  std::array<uint16_t, kIds> positions_ = {};  // in values_, by SettingId
+  std::array<uint16_t, kIds> positions_ = {};       // in values_, by SettingId
   // Derived from the current values. Each statement reads a dozen numbers, so they lie together.
   std::array<int64_t, kIds> numbers_ = {};
   std::vector<std::string> search_path_;
