@@ -20,7 +20,6 @@ namespace borealis::session {
 namespace {
 
 constexpr int kCatalogTurnsMax = 10;
-constexpr size_t kAskedAheadBytesMax = 16u << 20;
 // A larger hash table would hold up the loop each time that it grows.
 constexpr size_t kWorkMemBytesMax = 32u << 20;
 constexpr size_t kStatementBytesMax = 1u << 30;  // of what cannot spill
@@ -163,7 +162,6 @@ struct Session::PlanChoice {
   catalog::SnapshotPtr snapshot;
   bool exact = false;  // `snapshot` is the catalog at the version `exact_at`
   Version exact_at;
-  std::optional<bool> ask_ahead;  // decided once
 };
 
 sql::SqlStatus Session::UseExactCatalog(PlanChoice* choice) {
@@ -202,11 +200,7 @@ sql::SqlResult<planner::PlanRef> Session::PlanPortal(Portal* portal, bool auto_c
   }
   const bool points = auto_commit && plan.point_access_only && !plan.code.runs;
   const bool reads = !plan.dependencies.empty();
-  // Asked ahead, it may run a second time.
-  const bool may_ask = points && reads && plan.read_only && !plan.calls_volatile;
-  if (!choice->ask_ahead) choice->ask_ahead = may_ask && block_.txn()->ShouldAskAhead();
-  choice->ask_ahead = *choice->ask_ahead && points;
-  const bool fast = points && (*choice->ask_ahead || !plan.read_only);
+  const bool fast = points && !plan.read_only;
   const bool repeatable = block_.isolation() != txn::Isolation::kReadCommitted;
   if (!choice->exact && (plan.reads_virtual_tables || (repeatable && reads && !fast))) {
     SQL_RETURN_IF_ERROR(UseExactCatalog(choice));
@@ -230,18 +224,10 @@ sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& 
   executor::ExecContext context = MakeExecContext(choice->snapshot, &portal->params, auto_commit);
   context.profile = portal->profile;
   if (portal->profile != nullptr) portal->profile->nodes.clear();  // of a start that was undone
-  context.ask_ahead = *choice->ask_ahead;
   // Tables of pg_catalog are read from the snapshot given, and do not move with the transaction's.
   context.begun = !plan->reads_virtual_tables;
-  if (context.ask_ahead) context.memory_max = kAskedAheadBytesMax;
   const catalog::Oid role = current_role();
   auto run = executor::Execution::Start(plan, context);
-  // Asked ahead, it holds all its rows until it knows that they stand. Many are sent as they come.
-  if (context.ask_ahead && !run.ok() && run.sqlstate() == "53200" && txn->active()) {
-    txn->RollbackTo(savepoint);
-    choice->ask_ahead = false;
-    return false;
-  }
   if (run.ok() && !plan->read_only) txn->ReuseSnapshot();  // it has run to its end
   // No quorum: asking for the catalog would only wait once more.
   const bool no_quorum = !run.ok() && run.sqlstate() == "57P03";
