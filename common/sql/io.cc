@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/sql/keywords.h"
+#include "common/sql/text/plain_text.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
 
@@ -150,8 +151,8 @@ int64_t ReadBigEndian(std::string_view bytes, bool is_signed) {
 }
 
 size_t Utf8Length(std::string_view text) {
-  size_t n = 0;
-  for (char c : text) n += (static_cast<unsigned char>(c) & 0xC0) != 0x80;
+  size_t n = PlainPrefixLength(text);
+  for (char c : text.substr(n)) n += (static_cast<unsigned char>(c) & 0xC0) != 0x80;
   return n;
 }
 
@@ -175,7 +176,7 @@ bool IsValidText(std::string_view text) {
     const auto c = static_cast<unsigned char>(text[i]);
     if (c == 0) return false;
     if (c < 0x80) {
-      ++i;
+      i += PlainPrefixLength(text.substr(i));
       continue;
     }
     const int extra = c >= 0xF0 && c <= 0xF4  ? 3

@@ -7,6 +7,7 @@
 
 #include "common/sql/io.h"
 #include "common/sql/text/ascii.h"
+#include "common/sql/text/plain_text.h"
 #include "common/sql/text/utf8.h"
 
 namespace borealis::sql {
@@ -218,8 +219,7 @@ SqlStatus Transcode(const Encoding& from, const Encoding& to, std::string_view b
   const bool converting = NeedsConversion(foreign);
   std::optional<CharacterConverter> converter;
   while (!bytes.empty()) {
-    size_t plain = 0;
-    while (plain < bytes.size() && bytes[plain] != '\0' && ascii::IsAscii(bytes[plain])) ++plain;
+    const size_t plain = PlainPrefixLength(bytes);
     out->append(bytes.substr(0, plain));
     bytes.remove_prefix(plain);
     if (bytes.empty()) break;
@@ -278,11 +278,11 @@ SqlStatus ConvertFromUtf8(const Encoding& to, std::string_view text, std::string
 
 size_t CompleteCharactersLength(const Encoding& encoding, std::string_view bytes) {
   const Encoding& layout = NeedsConversion(encoding) ? encoding : Utf8Encoding();
-  size_t at = 0;
+  size_t at = PlainPrefixLength(bytes);
   while (at < bytes.size()) {
     const size_t end = at + AnnouncedLength(layout, bytes.substr(at));
     if (end > bytes.size()) break;
-    at = end;
+    at = end + PlainPrefixLength(bytes.substr(end));
   }
   return at;
 }
