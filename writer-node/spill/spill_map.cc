@@ -14,13 +14,7 @@ namespace {
 constexpr size_t kRunsPerMerge = 16;
 // Merging only speeds up searches. Without any it is put off until the open files become many.
 constexpr size_t kUnsearchedRunsPerMerge = 256;
-// A node of the tree, and the allocator's rounding of it and of two strings.
-constexpr size_t kMemtableEntryBytes = 144;
 constexpr size_t kRecordsPerYield = 256;
-
-size_t MemtableBytes(ByteView key, const std::optional<Bytes>& value) {
-  return kMemtableEntryBytes + key.size() + (value ? value->size() : 0);
-}
 
 }  // namespace
 
@@ -29,25 +23,9 @@ SpillMap::SpillMap(Space space, size_t memory_bytes)
 
 SpillMap::~SpillMap() = default;
 
-// Most keys are the one before, or the next in order, and need no walk down the tree.
-SpillMap::Memtable::iterator SpillMap::LowerBound(ByteView key) const {
-  const auto is_below = [&](Memtable::iterator at) {
-    return at != memtable_.end() && at->first < key;
-  };
-  if (recent_ != memtable_.end() && recent_->first == key) return recent_;
-  const bool near = is_below(recent_)
-                        ? !is_below(++recent_)
-                        : recent_ == memtable_.begin() || is_below(std::prev(recent_));
-  if (!near) recent_ = memtable_.lower_bound(key);
-  return recent_;
-}
-
 Result<std::optional<ByteView>> SpillMap::Find(ByteView key) const {
   const std::optional<ByteView> none;
-  const auto entry = LowerBound(key);
-  if (entry != memtable_.end() && entry->first == key) {
-    return entry->second ? ByteView(*entry->second) : none;
-  }
+  if (const Memtable::Record* record = memtable_.Find(key)) return record->value();
   if (runs_.empty() || key > last_in_runs_) return none;
   searched_ = true;
   const uint64_t hash = Hash64(key);
@@ -61,30 +39,17 @@ Result<std::optional<ByteView>> SpillMap::Find(ByteView key) const {
   return none;
 }
 
-void SpillMap::Store(ByteView key, std::optional<Bytes> value) {
-  if (const auto at = LowerBound(key); at == memtable_.end() || at->first != key) {
-    recent_ = memtable_.emplace_hint(at, Bytes(key), std::nullopt);
-    memtable_bytes_ += MemtableBytes(key, std::nullopt);
-  }
-  memtable_bytes_ += MemtableBytes(key, value) - MemtableBytes(key, recent_->second);
-  recent_->second.swap(value);
-}
-
-void SpillMap::Put(ByteView key, Bytes value) {
-  Store(key, std::move(value));
+void SpillMap::Put(ByteView key, ByteView head, ByteView tail) {
+  memtable_.Store({key, head, tail});
 }
 
 void SpillMap::Erase(ByteView key) {
-  if (!runs_.empty()) return Store(key, std::nullopt);
-  const auto entry = memtable_.find(key);
-  if (entry == memtable_.end()) return;
-  memtable_bytes_ -= MemtableBytes(key, entry->second);
-  memtable_.erase(entry);
-  recent_ = memtable_.end();
+  if (runs_.empty()) return memtable_.Remove(key);
+  memtable_.Store({key, std::nullopt, {}});
 }
 
 Status SpillMap::Spill() {
-  if (!space_.workspace->ShouldSpill(memtable_bytes_, allowance_)) return Status::Ok();
+  if (!space_.workspace->ShouldSpill(memtable_.memory_bytes(), allowance_)) return Status::Ok();
   RETURN_IF_ERROR(Flush());
   const size_t runs_max = searched_ ? kRunsPerMerge : kUnsearchedRunsPerMerge;
   for (;;) {
@@ -98,18 +63,18 @@ Status SpillMap::Spill() {
 
 Status SpillMap::Flush() {
   auto run = std::make_unique<SortedRun>(space_, memtable_.size(), /*level=*/0);
-  for (const auto& [key, value] : memtable_) {
-    RETURN_IF_ERROR(run->Add(key, value ? std::optional<ByteView>(*value) : std::nullopt));
+  for (auto at = Memtable::begin(); at != memtable_.end(); at = memtable_.After(at)) {
+    RETURN_IF_ERROR(run->Add(memtable_.At(at).key(), memtable_.At(at).value()));
     if (run->keys() % kRecordsPerYield == 0) env::GiveWay();
   }
   RETURN_IF_ERROR(run->Finish());
   runs_.push_back(std::move(run));
-  if (!memtable_.empty()) last_in_runs_ = std::max(last_in_runs_, memtable_.rbegin()->first);
-  Memtable written = std::move(memtable_);
-  DropMemtable();
-  while (!written.empty()) {
-    written.erase(written.begin());
-    if (written.size() % kRecordsPerYield == 0) env::GiveWay();
+  if (!memtable_.empty()) {
+    const ByteView last = memtable_.At(memtable_.Before(memtable_.end())).key();
+    if (last > last_in_runs_) last_in_runs_ = last;
+  }
+  for (Memtable written = std::exchange(memtable_, {}); !written.empty(); env::GiveWay()) {
+    written.DropSome();
   }
   return Status::Ok();
 }
@@ -134,14 +99,8 @@ Status SpillMap::MergeFrom(size_t first_run) {
   return Status::Ok();
 }
 
-void SpillMap::DropMemtable() {
-  memtable_.clear();
-  memtable_bytes_ = 0;
-  recent_ = memtable_.end();
-}
-
 void SpillMap::Clear() {
-  DropMemtable();
+  memtable_ = {};
   runs_.clear();
   last_in_runs_.clear();
   Bytes().swap(long_value_);
@@ -155,15 +114,18 @@ struct SpillMap::Cursor::Source {
   size_t block_number = 0;
   SortedRun::BlockPtr block;
   size_t position = 0;
-  Memtable::const_iterator entry;
+  Memtable::Position entry;
   SortedRun::Record record;  // the one that was stepped over last
 
   bool StepInTree(const Memtable& tree, bool reverse) {
-    if (entry == (reverse ? tree.begin() : tree.end())) return false;
-    const auto& [key, value] = reverse ? *--entry : *entry++;
-    record.key = key;
+    if (entry == (reverse ? Memtable::begin() : tree.end())) return false;
+    if (reverse) entry = tree.Before(entry);
+    const Memtable::Record& stored = tree.At(entry);
+    if (!reverse) entry = tree.After(entry);
+    const std::optional<ByteView> value = stored.value();
+    record.key = stored.key();
     record.erased = !value;
-    record.value = value ? ByteView(*value) : ByteView();
+    record.value = value.value_or(ByteView());
     return true;
   }
 
@@ -204,7 +166,7 @@ Status SpillMap::Cursor::Start() {
   if (!map_.memtable_.empty()) {
     Source& source = sources_.emplace_back();
     source.age = map_.runs_.size();
-    source.entry = from_the_end ? map_.memtable_.end() : map_.memtable_.lower_bound(from);
+    source.entry = from_the_end ? map_.memtable_.end() : map_.memtable_.LowerBound(from);
   }
   for (Source& source : sources_) RETURN_IF_ERROR(Advance(&source));
   return Status::Ok();
@@ -216,21 +178,40 @@ bool SpillMap::Cursor::Later(const Source* a, const Source* b) const {
   return reverse_ ? order < 0 : order > 0;
 }
 
-// Puts the source into the heap with its next record, if that is within the range.
-Status SpillMap::Cursor::Advance(Source* source) {
+Result<bool> SpillMap::Cursor::Step(Source* source) const {
   ASSIGN_OR_RETURN(const bool more, source->run != nullptr ? source->StepInRun(reverse_)
                                                            : Result<bool>(source->StepInTree(
                                                                  map_.memtable_, reverse_)));
   const ByteView key = source->record.key;
-  if (!more || (reverse_ ? key < start_ : !end_.empty() && key >= end_)) return Status::Ok();
+  return more && (reverse_ ? key >= start_ : end_.empty() || key < end_);
+}
+
+void SpillMap::Cursor::Push(Source* source) {
   heap_.push_back(source);
   std::push_heap(heap_.begin(), heap_.end(), [this](auto* a, auto* b) { return Later(a, b); });
+}
+
+// Puts the source into the heap with its next record, if that is within the range.
+Status SpillMap::Cursor::Advance(Source* source) {
+  ASSIGN_OR_RETURN(const bool more, Step(source));
+  if (more) Push(source);
   return Status::Ok();
 }
 
 Result<bool> SpillMap::Cursor::NextRecord() {
   if (!std::exchange(started_, true)) RETURN_IF_ERROR(Start());
-  if (current_ != nullptr) RETURN_IF_ERROR(Advance(std::exchange(current_, nullptr)));
+  if (current_ != nullptr) {
+    ASSIGN_OR_RETURN(const bool more, Step(current_));
+    if (more) {
+      // Keys that were added in order come from one source for long.
+      const ByteView key = current_->record.key;
+      const bool first = heap_.empty() || (reverse_ ? key > heap_.front()->record.key
+                                                    : key < heap_.front()->record.key);
+      if (first) return TakeCurrent();
+      Push(current_);
+    }
+    current_ = nullptr;
+  }
   if (heap_.empty()) return false;
   const auto pop = [this] {
     std::pop_heap(heap_.begin(), heap_.end(), [this](auto* a, auto* b) { return Later(a, b); });
@@ -239,8 +220,14 @@ Result<bool> SpillMap::Cursor::NextRecord() {
     return first;
   };
   current_ = pop();
+  while (!heap_.empty() && heap_.front()->record.key == current_->record.key) {
+    RETURN_IF_ERROR(Advance(pop()));
+  }
+  return TakeCurrent();
+}
+
+Result<bool> SpillMap::Cursor::TakeCurrent() {
   key_ = current_->record.key;
-  while (!heap_.empty() && heap_.front()->record.key == key_) RETURN_IF_ERROR(Advance(pop()));
   if (current_->record.erased) {
     value_.reset();
   } else if (current_->run == nullptr) {

@@ -6,12 +6,11 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include "writer-node/spill/memtable.h"
 #include "writer-node/spill/temp_file.h"
 
 namespace borealis::spill {
@@ -20,8 +19,6 @@ class SortedRun;
 
 // Loop thread only. Only Spill() blocks the fiber; other fibers may read the map meanwhile.
 class SpillMap {
-  using Memtable = std::map<Bytes, std::optional<Bytes>, std::less<>>;  // no value: erased
-
  public:
   // Keeps about `memory_bytes` in memory, and less when the workspace is tight.
   SpillMap(Space space, size_t memory_bytes);
@@ -31,8 +28,9 @@ class SpillMap {
 
   // Returns the key's value, which is valid until the next call.
   Result<std::optional<ByteView>> Find(ByteView key) const;
-  // Both change only memory; call Spill() after one or a few.
-  void Put(ByteView key, Bytes value);
+  // Both change only memory; call Spill() after one or a few. The value is `head` followed by
+  // `tail`, which may be views of the old one.
+  void Put(ByteView key, ByteView head, ByteView tail = {});
   void Erase(ByteView key);
   // Writes the tree in memory out if it is too large. After an error the content is unchanged.
   Status Spill();
@@ -56,7 +54,11 @@ class SpillMap {
     // As Next(), but also stops at erased keys.
     Result<bool> NextRecord();
     Status Start();
+    // Returns whether the source has another record within the range.
+    Result<bool> Step(Source* source) const;
+    void Push(Source* source);
     Status Advance(Source* source);
+    Result<bool> TakeCurrent();
     bool Later(const Source* a, const Source* b) const;
 
     const SpillMap& map_;
@@ -74,17 +76,12 @@ class SpillMap {
   };
 
  private:
-  Memtable::iterator LowerBound(ByteView key) const;
-  void Store(ByteView key, std::optional<Bytes> value);
-  void DropMemtable();
   Status Flush();
   Status MergeFrom(size_t first_run);
 
   const Space space_;
   const size_t allowance_;
-  mutable Memtable memtable_;  // mutable only so that const methods get plain iterators
-  size_t memtable_bytes_ = 0;
-  mutable Memtable::iterator recent_ = memtable_.end();  // where the last search ended
+  Memtable memtable_;
   std::vector<std::unique_ptr<SortedRun>> runs_;         // oldest first
   Bytes last_in_runs_;                                   // no run has a greater key
   mutable bool searched_ = false;                        // the runs, since the last Flush()
