@@ -7,7 +7,7 @@ namespace borealis::testing {
 namespace {
 
 struct Outcome {
-  std::vector<executor::CopyFields> rows;
+  std::vector<std::vector<std::optional<std::string>>> rows;
   bool ok = true;
   friend bool operator==(const Outcome&, const Outcome&) = default;
 };
@@ -15,7 +15,7 @@ struct Outcome {
 Outcome Parse(const binder::CopyFileOptions& options, ByteView bytes, size_t piece) {
   Outcome outcome;
   executor::CopyParser parser(options, [&](const executor::CopyFields& fields) {
-    outcome.rows.push_back(fields);
+    outcome.rows.emplace_back(fields.begin(), fields.end());
     return sql::SqlStatus::Ok();
   });
   for (size_t at = 0; at < bytes.size() && outcome.ok; at += piece) {

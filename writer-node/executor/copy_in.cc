@@ -1,3 +1,6 @@
+#include <algorithm>
+#include <utility>
+
 #include "writer-node/executor/before_images.h"
 #include "writer-node/executor/copy.h"
 #include "writer-node/executor/copy_parse.h"
@@ -9,10 +12,10 @@ namespace {
 
 constexpr size_t kCopyBatchRows = 1024;
 constexpr size_t kCopyBatchBytes = 4u << 20;
+constexpr size_t kBytesShown = 100;  // of a line or a field, in an error's context
 
 // Returns `: "text"`, cut as PostgreSQL cuts it, at the start of a character.
 std::string QuotedForContext(std::string_view text) {
-  constexpr size_t kBytesShown = 100;
   size_t size = std::min(text.size(), kBytesShown);
   while (size < text.size() && (static_cast<unsigned char>(text[size]) & 0xC0) == 0x80) --size;
   return ": \"" + std::string(text.substr(0, size)) + (size < text.size() ? "...\"" : "\"");
@@ -61,7 +64,8 @@ class CopyInImpl final : public CopyIn {
   // Where a row of the batch came from.
   struct Origin {
     uint64_t line = 0;
-    std::string text;  // as QuotedForContext() returns it
+    // Its start in origin_texts_, with a byte more than is shown. None in the binary format.
+    std::optional<std::pair<size_t, size_t>> text;
   };
 
   // The first error ends the COPY, and its rows are undone.
@@ -95,7 +99,8 @@ class CopyInImpl final : public CopyIn {
   SqlStatus AddRow(const CopyFields& fields) {
     SQL_RETURN_IF_ERROR(state_.CheckCancel());
     const bool binary = options_.format == binder::CopyFileFormat::kBinary;
-    Row row(types_.size());
+    if (row_count_ == rows_.size()) rows_.emplace_back(types_.size());
+    Row& row = rows_[row_count_];
     for (size_t i = 0; i < row.size(); i++) {
       const std::string& column = options_.columns[i];
       if (i == fields.size()) return {"22P04", "missing data for column \"" + column + "\""};
@@ -111,19 +116,28 @@ class CopyInImpl final : public CopyIn {
       row[i] = std::move(*value);
     }
     batch_bytes_ += MemoryOf(row);
-    rows_.push_back(std::move(row));
-    origins_.push_back({parser_.line(), CurrentLineText()});
-    return rows_.size() < kCopyBatchRows && batch_bytes_ < kCopyBatchBytes ? SqlStatus() : Flush();
+    origins_.push_back({parser_.line(), std::nullopt});
+    if (const auto text = parser_.line_text()) {
+      const std::string_view kept = text->substr(0, kBytesShown + 1);
+      origins_.back().text.emplace(origin_texts_.size(), kept.size());
+      origin_texts_ += kept;
+    }
+    return ++row_count_ < kCopyBatchRows && batch_bytes_ < kCopyBatchBytes ? SqlStatus() : Flush();
   }
 
   SqlStatus Flush() {
-    if (rows_.empty()) return {};
-    SqlStatus status = inserter_->InsertBatch(rows_);
+    if (row_count_ == 0) return {};
+    const std::span<Row> batch = std::span(rows_).first(std::exchange(row_count_, 0));
+    SqlStatus status = inserter_->InsertBatch(batch);
     if (!status.ok()) {
       const Origin& origin = origins_[std::min(inserter_->failed_at(), origins_.size() - 1)];
-      AddContext(origin.line, status.sqlstate() == "23505" ? "" : origin.text, &status);
+      const bool quotes = origin.text && status.sqlstate() != "23505";
+      AddContext(origin.line,
+                 quotes ? QuotedForContext(origin_texts_.substr(origin.text->first, origin.text->second)) : "",
+                 &status);
     }
-    rows_.clear();
+    for (Row& row : batch) std::ranges::fill(row, Datum());
+    origin_texts_.clear();
     origins_.clear();
     batch_bytes_ = 0;
     return status;
@@ -138,8 +152,10 @@ class CopyInImpl final : public CopyIn {
   CopyParser parser_;
   const txn::Savepoint savepoint_;
   sql::IoContext io_;
-  std::vector<Row> rows_;
-  std::vector<Origin> origins_;  // parallel to rows_
+  std::vector<Row> rows_;  // the batch, followed by rows of NULLs to be used again
+  size_t row_count_ = 0;
+  std::vector<Origin> origins_;  // parallel to the batch
+  std::string origin_texts_;
   size_t batch_bytes_ = 0;
   SqlStatus failed_;
 };

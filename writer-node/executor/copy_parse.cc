@@ -1,5 +1,7 @@
 #include "writer-node/executor/copy_parse.h"
 
+#include <algorithm>
+#include <cstring>
 #include <utility>
 
 namespace borealis::executor {
@@ -54,6 +56,11 @@ char Unescape(ByteView line, size_t* at) {
 
 }  // namespace
 
+CopyParser::CopyParser(const binder::CopyFileOptions& options, OnRow on_row)
+    : options_(options), on_row_(std::move(on_row)) {
+  if (csv()) special_ += {options_.quote, options_.escape};
+}
+
 SqlStatus CopyParser::Data(ByteView bytes) {
   if (options_.format == binder::CopyFileFormat::kBinary) {
     buffer_ += bytes;
@@ -74,12 +81,10 @@ SqlStatus CopyParser::TakeText(ByteView bytes, bool at_end) {
   if (ended_) return {};
   const sql::Encoding& encoding =
       options_.encoding == nullptr ? sql::Utf8Encoding() : *options_.encoding;
-  unconverted_ += bytes;
-  const size_t complete =
-      at_end ? unconverted_.size() : sql::CompleteCharactersLength(encoding, unconverted_);
-  SqlStatus converted =
-      sql::ConvertToUtf8(encoding, ByteView(unconverted_).substr(0, complete), &buffer_);
-  unconverted_.erase(0, complete);
+  if (!unconverted_.empty()) bytes = unconverted_.append(bytes);
+  const size_t complete = at_end ? bytes.size() : sql::CompleteCharactersLength(encoding, bytes);
+  SqlStatus converted = sql::ConvertToUtf8(encoding, bytes.substr(0, complete), &buffer_);
+  unconverted_ = Bytes(bytes.substr(complete));
   // The bad character counts as any other for what needs to look ahead.
   if (!converted.ok()) buffer_ += "????";
   SQL_RETURN_IF_ERROR(TakeLines(at_end && converted.ok()));
@@ -122,6 +127,8 @@ SqlResult<std::optional<CopyParser::LineEnd>> CopyParser::FindLineEnd(size_t fro
   const std::optional<LineEnd> more_needed;
   const auto lacks = [&](size_t bytes) { return !at_end && scanned_ + bytes >= buffer_.size(); };
   for (; scanned_ < buffer_.size(); scanned_++) {
+    scanned_ += std::strcspn(buffer_.c_str() + scanned_, special_.c_str());
+    if (scanned_ == buffer_.size()) break;
     const char c = buffer_[scanned_];
     if (c == '\\' && (!csv() || scanned_ == from)) {
       if (lacks(1) || (buffer_[scanned_ + 1] == '.' && lacks(3))) return more_needed;
@@ -181,6 +188,7 @@ SqlStatus CopyParser::TakeLine(ByteView line) {
   if (header && options_.header != binder::CopyHeader::kMatch) return {};
   const size_t columns = options_.columns.size();
   fields_.clear();
+  unescaped_.clear();
   if (columns > 0 || !line.empty()) SQL_RETURN_IF_ERROR(csv() ? SplitCsv(line) : SplitText(line));
   if (header) return MatchHeader();
   if (fields_.size() > columns) return BadCopyFormat("extra data after last expected column");
@@ -204,58 +212,82 @@ SqlStatus CopyParser::MatchHeader() const {
   for (size_t i = 0; i < fields_.size(); i++) {
     if (fields_[i] == options_.columns[i]) continue;
     const std::string got =
-        fields_[i] ? "\"" + *fields_[i] + "\"" : "null value (\"" + options_.null_text + "\")";
+        fields_[i] ? "\"" + std::string(*fields_[i]) + "\"" : "null value (\"" + options_.null_text + "\")";
     return BadCopyFormat("column name mismatch in header line field " + std::to_string(i + 1) +
                          ": got " + got + ", expected \"" + options_.columns[i] + "\"");
   }
   return {};
 }
 
+bool CopyParser::TakePlainField(ByteView line, size_t special, size_t* at) {
+  const size_t end = std::min(line.find(options_.delimiter, *at), line.size());
+  if (special < end) return false;
+  const ByteView field = line.substr(*at, end - *at);
+  fields_.emplace_back(field == options_.null_text ? std::nullopt : std::optional(field));
+  *at = end;
+  return true;
+}
+
+SqlStatus CopyParser::TakeEscapedField(ByteView line, size_t* at) {
+  unescaped_.reserve(line.size());
+  const size_t start = *at;
+  const size_t value_at = unescaped_.size();
+  bool may_be_invalid = false;
+  while (*at < line.size() && line[*at] != options_.delimiter) {
+    char c = line[(*at)++];
+    if (c == '\\') {
+      if (*at == line.size()) break;
+      c = Unescape(line, at);
+      may_be_invalid |= static_cast<signed char>(c) <= 0;
+    }
+    unescaped_ += c;
+  }
+  fields_.emplace_back();
+  // NULL is recognized before escapes are: "\N" is not "\\N".
+  if (line.substr(start, *at - start) == options_.null_text) return {};
+  fields_.back() = ByteView(unescaped_).substr(value_at);
+  std::string checked;
+  return may_be_invalid ? ConvertToUtf8(sql::Utf8Encoding(), *fields_.back(), &checked)
+                        : SqlStatus();
+}
+
 SqlStatus CopyParser::SplitText(ByteView line) {
+  size_t backslash = line.find('\\');
   for (size_t at = 0; at <= line.size(); at++) {
-    std::string value;
-    const size_t start = at;
-    bool may_be_invalid = false;
-    while (at < line.size() && line[at] != options_.delimiter) {
-      char c = line[at++];
-      if (c == '\\') {
-        if (at == line.size()) break;
-        c = Unescape(line, &at);
-        may_be_invalid |= static_cast<signed char>(c) <= 0;
-      }
-      value += c;
-    }
-    // NULL is recognized before escapes are: "\N" is not "\\N".
-    if (line.substr(start, at - start) == options_.null_text) {
-      fields_.emplace_back();
-      continue;
-    }
-    std::string checked;
-    if (may_be_invalid) SQL_RETURN_IF_ERROR(ConvertToUtf8(sql::Utf8Encoding(), value, &checked));
-    fields_.emplace_back(std::move(value));
+    if (TakePlainField(line, backslash, &at)) continue;
+    SQL_RETURN_IF_ERROR(TakeEscapedField(line, &at));
+    backslash = line.find('\\', at);
   }
   return {};
 }
 
-SqlStatus CopyParser::SplitCsv(ByteView line) {
-  for (size_t at = 0; at <= line.size(); at++) {
-    std::string value;
-    bool quoted = false;
-    bool in_quotes = false;
-    for (; at < line.size() && (in_quotes || line[at] != options_.delimiter); at++) {
-      if (in_quotes && line[at] == options_.escape && at + 1 < line.size() &&
-          (line[at + 1] == options_.quote || line[at + 1] == options_.escape)) {
-        value += line[++at];
-      } else if (line[at] == options_.quote) {
-        quoted = true;
-        in_quotes = !in_quotes;
-      } else {
-        value += line[at];
-      }
+SqlStatus CopyParser::TakeQuotedField(ByteView line, size_t* at) {
+  unescaped_.reserve(line.size());
+  const size_t value_at = unescaped_.size();
+  bool in_quotes = false;
+  size_t i = *at;
+  for (; i < line.size() && (in_quotes || line[i] != options_.delimiter); i++) {
+    if (in_quotes && line[i] == options_.escape && i + 1 < line.size() &&
+        (line[i + 1] == options_.quote || line[i + 1] == options_.escape)) {
+      unescaped_ += line[++i];
+    } else if (line[i] == options_.quote) {
+      in_quotes = !in_quotes;
+    } else {
+      unescaped_ += line[i];
     }
-    if (in_quotes) return BadCopyFormat("unterminated CSV quoted field");
-    fields_.emplace_back();
-    if (quoted || value != options_.null_text) fields_.back() = std::move(value);
+  }
+  if (in_quotes) return BadCopyFormat("unterminated CSV quoted field");
+  *at = i;
+  fields_.emplace_back(ByteView(unescaped_).substr(value_at));
+  return {};
+}
+
+SqlStatus CopyParser::SplitCsv(ByteView line) {
+  size_t quote = line.find(options_.quote);
+  for (size_t at = 0; at <= line.size(); at++) {
+    if (TakePlainField(line, quote, &at)) continue;
+    SQL_RETURN_IF_ERROR(TakeQuotedField(line, &at));
+    quote = line.find(options_.quote, at);
   }
   return {};
 }

@@ -15,7 +15,8 @@ namespace borealis::executor {
 inline constexpr std::string_view kCopySignature("PGCOPY\n\377\r\n\0", 11);
 
 // A field: none = NULL. In the binary format the bytes of the value, else its text in UTF-8.
-using CopyFields = std::vector<std::optional<std::string>>;
+// The views are valid during the call of OnRow.
+using CopyFields = std::vector<std::optional<std::string_view>>;
 
 class CopyParser {
  public:
@@ -23,8 +24,7 @@ class CopyParser {
   using OnRow = std::function<sql::SqlStatus(const CopyFields& fields)>;
 
   // Borrows the options.
-  CopyParser(const binder::CopyFileOptions& options, OnRow on_row)
-      : options_(options), on_row_(std::move(on_row)) {}
+  CopyParser(const binder::CopyFileOptions& options, OnRow on_row);
 
   // Takes bytes in any pieces. 22P04 for what is no row of the format, 22021 for bytes that are not
   // of the encoding, 54000 for a row above 256 MiB.
@@ -59,6 +59,11 @@ class CopyParser {
   sql::SqlStatus MatchHeader() const;
   sql::SqlStatus SplitText(ByteView line);
   sql::SqlStatus SplitCsv(ByteView line);
+  // These add the field that starts at line[*at], and move *at to its end.
+  sql::SqlStatus TakeEscapedField(ByteView line, size_t* at);
+  sql::SqlStatus TakeQuotedField(ByteView line, size_t* at);
+  // Adds a field without escapes or quotes, which ends before `special` unless this returns false.
+  bool TakePlainField(ByteView line, size_t special, size_t* at);
   // copy_parse_binary.cc
   sql::SqlStatus TakeBinaryHeader(bool at_end);
   sql::SqlStatus TakeTuples(bool at_end);
@@ -69,7 +74,10 @@ class CopyParser {
   OnRow on_row_;
   Bytes unconverted_;  // the start of a character
   Bytes buffer_;
+  std::string special_ = "\\\r\n";  // the bytes that FindLineEnd has to look at
   CopyFields fields_;
+  // The fields of the current row that had escapes or quotes. It never moves while a row is split.
+  std::string unescaped_;
   uint64_t line_ = options_.format == binder::CopyFileFormat::kBinary ? 0 : 1;
   std::optional<std::string_view> line_text_;
   Newline newline_ = Newline::kUnknown;

@@ -40,16 +40,13 @@ sql::SqlResult<size_t> CopyParser::SplitTuple(ByteView data) {
     return SqlStatus("22P04", "row field count is " + std::to_string(count) + ", expected " +
                                   std::to_string(options_.columns.size()));
   }
-  // Nothing is copied until all of the tuple is there.
-  std::vector<std::optional<ByteView>> values(options_.columns.size());
-  for (std::optional<ByteView>& value : values) {
+  fields_.assign(options_.columns.size(), std::nullopt);
+  for (std::optional<ByteView>& value : fields_) {
     const auto length = static_cast<int32_t>(in.U32BE());
     if (in.ok() && length < -1) return SqlStatus("22P04", "invalid field size");
     if (length >= 0) value = in.Take(static_cast<size_t>(length));
     if (!in.ok()) return size_t{0};
   }
-  fields_.clear();
-  for (const std::optional<ByteView>& value : values) fields_.emplace_back(value);
   return data.size() - in.left();
 }
 
