@@ -72,6 +72,7 @@ Status Member::Open(Process* p) {
   options.members[id_] = World::AddressOf(id_);
   options.data_dir = "data";
   options.inflight_appends = world_.plan.inflight_appends;
+  options.append_delay = world_.plan.append_delay;
   options.entry_bytes_max = world_.plan.entry_bytes_max;
   options.append_bytes_max = world_.plan.append_bytes_max;
   options.log_segment_bytes = world_.plan.log_segment_bytes;

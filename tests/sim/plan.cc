@@ -59,6 +59,7 @@ Plan Plan::Draw(uint64_t seed) {
   plan.writers_cut_percent = pick({0, 50, 50, 100});
   plan.upgrade_weight = pick({0, 0, 4});
   plan.lie_weight = plan.disk_weight > 0 ? pick({0, 2, 8}) : 0;
+  plan.append_delay = std::chrono::milliseconds(pick({0, 1, 5, 5, 5, 5}));
   return plan;
 }
 
@@ -95,6 +96,7 @@ Status Plan::Set(const std::string& name, uint64_t value) {
       {"outage_max_ms", &outage_max},
       {"latency_max_ms", &latency_max},
       {"round_ms", &round},
+      {"append_delay_ms", &append_delay},
   };
   if (numbers.contains(name)) {
     *numbers.at(name) = value;

@@ -25,6 +25,7 @@ struct Plan {
   uint64_t snapshot_bytes_per_second = 100 << 20;
   uint64_t window_keys = 20'000;
   int inflight_appends = 1;
+  env::Duration append_delay = std::chrono::milliseconds(5);
   size_t entry_bytes_max = 1 << 20;
   size_t append_bytes_max = 1 << 20;
   uint64_t store_flush_one_in = 200;  // batches
