@@ -132,9 +132,11 @@ class CopyInImpl final : public CopyIn {
     if (!status.ok()) {
       const Origin& origin = origins_[std::min(inserter_->failed_at(), origins_.size() - 1)];
       const bool quotes = origin.text && status.sqlstate() != "23505";
-      AddContext(origin.line,
-                 quotes ? QuotedForContext(origin_texts_.substr(origin.text->first, origin.text->second)) : "",
-                 &status);
+      AddContext(
+          origin.line,
+          quotes ? QuotedForContext(origin_texts_.substr(origin.text->first, origin.text->second))
+                 : "",
+          &status);
     }
     for (Row& row : batch) std::ranges::fill(row, Datum());
     origin_texts_.clear();

@@ -211,8 +211,8 @@ SqlStatus CopyParser::MatchHeader() const {
   }
   for (size_t i = 0; i < fields_.size(); i++) {
     if (fields_[i] == options_.columns[i]) continue;
-    const std::string got =
-        fields_[i] ? "\"" + std::string(*fields_[i]) + "\"" : "null value (\"" + options_.null_text + "\")";
+    const std::string got = fields_[i] ? "\"" + std::string(*fields_[i]) + "\""
+                                       : "null value (\"" + options_.null_text + "\")";
     return BadCopyFormat("column name mismatch in header line field " + std::to_string(i + 1) +
                          ": got " + got + ", expected \"" + options_.columns[i] + "\"");
   }

@@ -67,7 +67,7 @@ SqlResult<bool> SpillingRowSet::Insert(const Row& row) {
   if (known) return false;
   Bytes rows(bucket);
   SerializeRow(row, &rows);
-  overflow_->Put(hash, std::move(rows));
+  overflow_->Put(hash, rows);
   SQL_RETURN_IF_ERROR(SpillError(overflow_->Spill()));
   return true;
 }

@@ -37,7 +37,7 @@ SqlStatus StatementChanges::Write(const Bytes& key, std::optional<Bytes> value,
   PutU8(&stored, static_cast<uint8_t>(kind));
   PutU8(&stored, value ? 1 : 0);
   if (value) stored += *value;
-  held_back_.Put(key, std::move(stored));
+  held_back_.Put(key, stored);
   return SpillError(held_back_.Spill());
 }
 

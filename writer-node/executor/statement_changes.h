@@ -54,6 +54,7 @@ class StatementChanges {
   // Keeps all further writes from the transaction until Finish(), so that scans and sub-selects see
   // the tables as they were before the statement.
   void HoldBackWrites() { hold_back_ = true; }
+  bool holds_back() const { return hold_back_; }
   // Puts a value, or deletes the key if there is none.
   SqlStatus Write(const Bytes& key, std::optional<Bytes> value, txn::AccessKind kind);
   SqlResult<HeldWrite> HeldBack(const Bytes& key) const;

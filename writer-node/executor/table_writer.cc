@@ -167,6 +167,9 @@ SqlStatus TableWriter::RequireFree(std::span<const RowChange> changes,
   std::vector<std::pair<size_t, const catalog::IndexDescriptor*>> owners;  // parallel to keys
   // A row id is made of the writer's incarnation and a counter, so no other row has it.
   const bool has_row_ids = table().columns.back().hidden;
+  if (has_row_ids && !steps.empty() && !steps[0].new_key.empty()) {
+    state_->txn().NoteRowIds(steps[0].new_key);
+  }
   for (size_t i = 0; i < steps.size(); ++i) {
     if (!has_row_ids && !steps[i].new_key.empty() && steps[i].new_key != steps[i].old_key) {
       keys.push_back(steps[i].new_key);
@@ -333,10 +336,15 @@ SqlResult<std::vector<TableWriter::Step>> TableWriter::PrepareAll(
 
 SqlStatus TableWriter::WriteAll(std::span<const RowChange> changes, std::vector<Step> steps,
                                 bool known_free, PublishedChanges* published) {
-  if (!known_free) SQL_RETURN_IF_ERROR(RequireFree(changes, steps));
+  bool written = false;
+  if (!known_free) {
+    SQL_ASSIGN_OR_RETURN(written, TryInsertInBulk(changes, steps));
+    if (!written) SQL_RETURN_IF_ERROR(RequireFree(changes, steps));
+  }
+  if (written && rules_.outbound.empty() && published == nullptr) return {};
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    SQL_RETURN_IF_ERROR(WriteNewKeys(changes[current_], &steps[current_]));
+    if (!written) SQL_RETURN_IF_ERROR(WriteNewKeys(changes[current_], &steps[current_]));
     SQL_RETURN_IF_ERROR(NoteReferences(changes[current_]));
     SQL_RETURN_IF_ERROR(NoteLostKeys(changes[current_]));
     if (published == nullptr) continue;

@@ -14,6 +14,7 @@
 
 #include "writer-node/executor/change_list.h"
 #include "writer-node/executor/statement_changes.h"
+#include "writer-node/txn/bulk_inserter.h"
 
 namespace borealis::executor {
 
@@ -85,6 +86,11 @@ class TableWriter {
   SqlStatus RemoveOldKeys(const Step& step);
   SqlStatus RequireFree(std::span<const RowChange> changes, const std::vector<Step>& steps);
   SqlStatus WriteNewKeys(const RowChange& change, Step* step);
+  // table_writer_bulk.cc. TryInsertInBulk() does the work of the two above for all changes, or
+  // returns false and does nothing.
+  bool MayInsertInBulk(std::span<const RowChange> changes) const;
+  SqlResult<bool> TryInsertInBulk(std::span<const RowChange> changes,
+                                  const std::vector<Step>& steps);
   SqlStatus NoteReferences(const RowChange& change);
   SqlStatus NoteLostKeys(const RowChange& change);
   ChangeEvents& events();
@@ -95,7 +101,8 @@ class TableWriter {
   const binder::TableRules& rules_;
   const catalog::TableCodec& codec_;
   const int update_depth_;
-  ChangeEvents* events_ = nullptr;  // made at first use
+  ChangeEvents* events_ = nullptr;           // made at first use
+  std::unique_ptr<txn::BulkInserter> bulk_;  // the same
   size_t current_ = 0;
   const Row* moved_ = nullptr;  // during MoveOut()
 };

@@ -82,9 +82,9 @@ class SpillMap {
   const Space space_;
   const size_t allowance_;
   Memtable memtable_;
-  std::vector<std::unique_ptr<SortedRun>> runs_;         // oldest first
-  Bytes last_in_runs_;                                   // no run has a greater key
-  mutable bool searched_ = false;                        // the runs, since the last Flush()
+  std::vector<std::unique_ptr<SortedRun>> runs_;  // oldest first
+  Bytes last_in_runs_;                            // no run has a greater key
+  mutable bool searched_ = false;                 // the runs, since the last Flush()
   mutable Bytes long_value_;
 };
 

@@ -137,6 +137,7 @@ void CommitPipe::SendBatch(MemberId to) {
     body.Add(request.bytes);
     requests_sent_->Add();
     if (std::exchange(request.sent, true)) requests_resent_->Add();
+    request.behind_another = requests_.begin()->first < sequence;
     request.in_batch = id;
     batch.open.insert(sequence);
     queue_.erase(queue_.begin());
@@ -202,6 +203,24 @@ void CommitPipe::OnDown(MemberId id) {
   Schedule();
 }
 
+bool CommitPipe::RequeueIfEarly(uint64_t sequence, uint64_t batch_id) {
+  const auto it = requests_.find(sequence);
+  if (it == requests_.end()) return false;
+  Request& request = it->second;
+  if (request.in_batch != batch_id) return true;
+  if (!request.behind_another) return false;
+  const auto batch = batches_.find(batch_id);
+  batch->second.open.erase(sequence);
+  if (batch->second.open.empty()) batches_.erase(batch);
+  request.in_batch = 0;
+  if (request.last_try) {
+    request.promise.Set(wire::Verdict());
+  } else {
+    queue_.insert(sequence);
+  }
+  return true;
+}
+
 bool CommitPipe::HandleVerdict(const wire::Verdict& verdict) {
   const uint64_t sequence = verdict.txn.sequence;
   if (verdict.kind == wire::VerdictKind::kRetryElsewhere ||
@@ -234,9 +253,15 @@ void CommitPipe::OnVerdicts(MemberId from, uint64_t request_id, ByteView payload
   }
   bool retry = false;
   bool decided = false;
+  bool early = false;
   MemberId hint;
   std::set<uint64_t> refused;
   for (const wire::Verdict& verdict : *verdicts) {
+    if (verdict.kind == wire::VerdictKind::kMalformed &&
+        RequeueIfEarly(verdict.txn.sequence, request_id)) {
+      early = true;
+      continue;
+    }
     if (HandleVerdict(verdict)) {
       decided = true;
       continue;
@@ -246,7 +271,7 @@ void CommitPipe::OnVerdicts(MemberId from, uint64_t request_id, ByteView payload
     if (verdict.kind == wire::VerdictKind::kRetryElsewhere) refused.insert(verdict.txn.sequence);
   }
   if (decided && !retry) members_->set_leader(from);
-  if (!retry) return Schedule();
+  if (!retry) return early ? ScheduleIn(kPause) : Schedule();
   // One undecided verdict means that the member decides none of this batch any more.
   members_->set_leader(hint == from ? MemberId() : hint);
   Requeue(request_id, refused);

@@ -5,6 +5,9 @@
 // by acknowledgements. A request that got no verdict (the channel broke, another leads, no answer
 // in time) is sent again, same bytes and same id, to whoever leads then; members answer a repeated
 // id with its first verdict, so this is safe.
+//
+// The chunks of a large transaction must reach the log in order. One that overtakes another is
+// answered kMalformed, which members do not record, and is sent again too.
 #pragma once
 
 #include <deque>
@@ -58,8 +61,9 @@ class CommitPipe {
     env::MonotonicTime since;
     bool sent = false;  // ever handed to a channel
     bool last_try = false;
-    bool doubt = false;     // a send of it ended without an answer, or with kUnknown
-    uint64_t in_batch = 0;  // request id of the batch it is in; 0 = queued
+    bool doubt = false;           // a send of it ended without an answer, or with kUnknown
+    bool behind_another = false;  // an earlier request had no verdict when it last left
+    uint64_t in_batch = 0;        // request id of the batch it is in; 0 = queued
   };
   struct Batch {
     MemberId to;
@@ -78,6 +82,9 @@ class CommitPipe {
   bool IsLate(const Batch& batch, env::MonotonicTime now) const;
   size_t BytesInFlight() const;
   void Erase(std::map<uint64_t, Request>::iterator request);
+  // Returns whether a kMalformed that answers that batch may be due to the order of arrival. The
+  // request is then queued again, unless it has been already.
+  bool RequeueIfEarly(uint64_t sequence, uint64_t batch_id);
   // False: the member did not decide it.
   bool HandleVerdict(const wire::Verdict& verdict);
 

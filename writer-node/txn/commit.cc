@@ -123,17 +123,8 @@ Result<CommitResult> Txn::CommitWhole() {
 }
 
 void Txn::CountWrites() const {
-  Bytes index;
-  uint64_t* count = nullptr;
-  for (WriteBuffer::Cursor own(*buffer_); own.NextWrite();) {
-    const ByteView key = own.key();
-    if (count == nullptr || !key.starts_with(index)) {
-      const auto prefix = wire::ParseKeyPrefix(key);
-      if (!prefix || prefix->keyspace != wire::Keyspace::kUser) continue;
-      index = wire::IndexPrefixOf(key);
-      count = &manager_->write_counts_[{prefix->table, prefix->index}];
-    }
-    ++*count;
+  for (const auto& [index, count] : buffer_->writes_by_index()) {
+    if (count > 0) manager_->write_counts_[index] += count;
   }
 }
 

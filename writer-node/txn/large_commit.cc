@@ -1,65 +1,18 @@
 // The commit of a large transaction (docs/design/large-transactions.md): its accesses go out in
-// chunks, one after the other, each answered before the next leaves; the final part, a request like
+// chunks, in key order; the final part, a request like
 // any other, carries what has to be judged or seen where the transaction commits: its reads, and
 // the catalog's rows, which every writer follows in the applied stream.
-#include <algorithm>
-#include <chrono>
+#include <optional>
+#include <utility>
 
 #include "common/env/fiber.h"
+#include "writer-node/txn/chunk_sender.h"
 #include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/txn.h"
 #include "writer-node/txn/write_buffer.h"
 
 namespace borealis::txn {
 namespace {
-
-using std::chrono::milliseconds;
-
-// Others' commits wait for a chunk to be written by the members, who pay for each key as well as
-// for each byte. While others commit, a chunk is some 100 short rows, or 25 of a kilobyte, and is
-// followed by a pause as long as it took. While nobody does, chunks grow and follow each other at
-// once.
-class ChunkPacer {
- public:
-  explicit ChunkPacer(const storage_client::Storage* storage)
-      : storage_(storage), version_(storage->local_version()) {}
-
-  bool IsFull(const wire::RequestBuilder& chunk) const {
-    return chunk.encoded_bytes() + kAccessWeight * chunk.access_count() >= weight_max_;
-  }
-  void BeforeSending() { sent_at_ = Now(); }
-
-  Status AfterVerdict() {
-    const env::MonotonicTime now = Now();
-    const env::Duration took = now - sent_at_;
-    if (storage_->local_version() != version_) busy_until_ = now + kBusyFor;
-    version_ = storage_->local_version();
-    if (now < busy_until_) {
-      weight_max_ = kWeightMin;
-      return env::FiberSleep(std::min<env::Duration>(took, kPauseMax));
-    }
-    // Slow members get smaller chunks, which keeps each far from its timeout.
-    const size_t next = took < kSlowChunk ? weight_max_ * 2 : weight_max_ / 2;
-    weight_max_ = std::clamp(next, kWeightMin, kWeightMax);
-    return Status::Ok();
-  }
-
- private:
-  static constexpr size_t kAccessWeight = 256;  // in bytes
-  static constexpr size_t kWeightMin = 32u << 10;
-  static constexpr size_t kWeightMax = 4u << 20;
-  static constexpr milliseconds kBusyFor{100};
-  static constexpr milliseconds kPauseMax{100};
-  static constexpr milliseconds kSlowChunk{200};
-
-  static env::MonotonicTime Now() { return env::CurrentFiberLoop().clock().Monotonic(); }
-
-  const storage_client::Storage* const storage_;
-  Version version_;
-  size_t weight_max_ = kWeightMin;
-  env::MonotonicTime sent_at_{};
-  env::MonotonicTime busy_until_{};
-};
 
 bool IsSystem(ByteView key) {
   return static_cast<uint8_t>(key[0]) == static_cast<uint8_t>(wire::Keyspace::kSystem);
@@ -69,28 +22,23 @@ bool IsSystem(ByteView key) {
 
 // The accesses come in the same order each time: a verdict names one by its place in it. `on_chunk`
 // says whether to go on.
-Status Txn::CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) const {
+Status Txn::CutIntoChunks(const IsFull& is_full, const OnChunk& on_chunk,
+                          wire::RequestBuilder* rest) const {
   uint64_t before = 0;
   wire::RequestBuilder chunk;
-  ChunkPacer pacer(manager_->storage_);
-  const auto flush = [&]() -> Result<bool> {
+  const auto flush = [&] {
     if (chunk.access_count() == 0) return true;
     chunk.SetPart({wire::Part::kChunk, id_.sequence, before});
     before += chunk.access_count();
-    pacer.BeforeSending();
-    ASSIGN_OR_RETURN(const bool more, on_chunk(&chunk));
-    chunk = wire::RequestBuilder();
-    if (more) RETURN_IF_ERROR(pacer.AfterVerdict());
-    return more;
+    return on_chunk(std::exchange(chunk, {}));
   };
   for (WriteBuffer::Cursor own(*buffer_); own.Next();) {
     if (manager_->local_tables().Holds(own.key())) continue;
     AddAccesses(own.key(), own.access(), IsSystem(own.key()) ? rest : &chunk, rest);
-    if (!pacer.IsFull(chunk) && chunk.encoded_bytes() < options_.chunk_bytes) continue;
-    ASSIGN_OR_RETURN(const bool more, flush());
-    if (!more) return Status::Ok();
+    const bool full = chunk.encoded_bytes() >= options_.chunk_bytes || is_full(chunk);
+    if (full && !flush()) return Status::Ok();
   }
-  RETURN_IF_ERROR(flush().status());
+  if (!flush()) return Status::Ok();
   AddReadSet(rest);
   AddFeedHead(rest);
   // Without a chunk (the catalog's rows alone) it is a whole request.
@@ -100,27 +48,29 @@ Status Txn::CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) c
 
 Result<CommitResult> Txn::CommitInChunks() {
   id();
-  wire::Verdict verdict;
-  verdict.kind = wire::VerdictKind::kStaged;
+  ChunkSender sender(manager_->storage_, options_.quorum_wait);
   wire::RequestBuilder rest;
-  const Status sent = CutIntoChunks(
-      [&](wire::RequestBuilder* chunk) -> Result<bool> {
-        if (env::FiberCancelled()) return Cancelled("the session ended during its commit");
-        ASSIGN_OR_RETURN(verdict, manager_->storage_->Commit(manager_->storage_->NextTxnId(),
-                                                             *chunk, options_.quorum_wait));
-        return verdict.kind == wire::VerdictKind::kStaged;
-      },
-      &rest);
-  const bool all_staged = verdict.kind == wire::VerdictKind::kStaged;
-  if (!sent.ok() || !all_staged) {
+  bool cancelled = false;
+  const Status cut =
+      CutIntoChunks([&sender](const wire::RequestBuilder& chunk) { return sender.IsFull(chunk); },
+                    [&](wire::RequestBuilder chunk) {
+                      cancelled = env::FiberCancelled();
+                      return !cancelled && sender.Send(std::move(chunk));
+                    },
+                    &rest);
+  const Result<wire::Verdict> staged = sender.Finish();
+  if (cancelled || !cut.ok() || !staged.ok() || staged->kind != wire::VerdictKind::kStaged) {
     manager_->storage_->Abandon(id_);
+    if (cancelled) return Cancelled("the session ended during its commit");
+    RETURN_IF_ERROR(cut);
     // That a chunk's own fate is not known does not matter: without the final part nothing
     // happened.
-    if (sent.code() == Code::kOutcomeUnknown) return Unavailable(sent.message());
-    if (!sent.ok()) return sent;
-    return JudgeLarge(verdict, rest);
+    if (staged.code() == Code::kOutcomeUnknown) return Unavailable(staged.status().message());
+    RETURN_IF_ERROR(staged.status());
+    return JudgeLarge(*staged, rest);
   }
-  ASSIGN_OR_RETURN(verdict, manager_->storage_->Commit(id_, rest, options_.quorum_wait));
+  ASSIGN_OR_RETURN(const wire::Verdict verdict,
+                   manager_->storage_->Commit(id_, rest, options_.quorum_wait));
   return JudgeLarge(verdict, rest);
 }
 
@@ -133,14 +83,14 @@ Result<CommitResult> Txn::JudgeLarge(const wire::Verdict& verdict,
   }
   std::optional<Result<CommitResult>> lost;
   wire::RequestBuilder unused;
-  RETURN_IF_ERROR(CutIntoChunks(
-      [&](wire::RequestBuilder* chunk) -> Result<bool> {
-        if (env::InFiber()) env::FiberYield();
-        const uint64_t end = chunk->part().accesses_before + chunk->access_count();
-        if (verdict.access_index < end) lost = Judge(verdict, *chunk);
-        return !lost.has_value();
-      },
-      &unused));
+  RETURN_IF_ERROR(CutIntoChunks([](const wire::RequestBuilder&) { return false; },
+                                [&](const wire::RequestBuilder& chunk) {
+                                  const uint64_t end =
+                                      chunk.part().accesses_before + chunk.access_count();
+                                  if (verdict.access_index < end) lost = Judge(verdict, chunk);
+                                  return !lost.has_value();
+                                },
+                                &unused));
   return lost ? *lost : Judge(verdict, rest);
 }
 

@@ -70,7 +70,7 @@ void LocalTables::Apply(const WriteBuffer& buffer, spill::Workspace* workspace) 
     }
     const std::shared_ptr<spill::SpillMap> index = slot;
     if (own.access().op == wire::Op::kPut) {
-      index->Put(own.key(), Bytes(own.access().value));
+      index->Put(own.key(), own.access().value);
     } else {
       index->Erase(own.key());
     }

@@ -403,6 +403,7 @@ class Txn {
   const std::optional<ConflictInfo>& conflict() const { return conflict_; }
 
  private:
+  friend class BulkInserter;
   friend class NestedStatement;
   friend class RestartScope;
   friend class TxnManager;
@@ -471,8 +472,10 @@ class Txn {
   void MakeLockImplicit(ByteView key, AccessKind mode);
   void MakeOthersLocksExplicit(ByteView key);
   // large_commit.cc
-  using OnChunk = std::function<Result<bool>(wire::RequestBuilder*)>;
-  Status CutIntoChunks(const OnChunk& on_chunk, wire::RequestBuilder* rest) const;
+  using IsFull = std::function<bool(const wire::RequestBuilder&)>;
+  using OnChunk = std::function<bool(wire::RequestBuilder)>;
+  Status CutIntoChunks(const IsFull& is_full, const OnChunk& on_chunk,
+                       wire::RequestBuilder* rest) const;
   Result<CommitResult> CommitInChunks();
   Result<CommitResult> JudgeLarge(const wire::Verdict& verdict, const wire::RequestBuilder& rest);
   // end of large_commit.cc

@@ -15,7 +15,6 @@ namespace borealis::txn {
 namespace {
 
 constexpr size_t kStepsPerYield = 512;
-constexpr size_t kAccessHeaderBytes = 12;  // typical
 
 size_t RequestBytesOf(ByteView key, const KeyAccess& access) {
   return key.size() + access.value.size() + wire::kAccessRecordBytes;
@@ -36,8 +35,7 @@ bool KeyAccess::empty() const {
 WriteBuffer::WriteBuffer(spill::Workspace* workspace, size_t memory_bytes)
     : workspace_(workspace), accesses_({workspace}, memory_bytes), undo_({workspace}) {}
 
-void WriteBuffer::Serialize(const KeyAccess& access, Bytes* out) {
-  out->reserve(out->size() + kAccessHeaderBytes + access.value.size());
+void WriteBuffer::SerializeHead(const KeyAccess& access, Bytes* out) {
   PutU8(out, static_cast<uint8_t>(access.op));
   PutU8(out, static_cast<uint8_t>(access.write_kind));
   const size_t kinds_at = out->size();
@@ -50,7 +48,6 @@ void WriteBuffer::Serialize(const KeyAccess& access, Bytes* out) {
     if (!pending) oldest_base_ = std::min(oldest_base_, access.base[i]);
     PutVarint(out, pending ? resolved_.size() * 2 + 1 : access.base[i] * 2);
   }
-  out->append(access.value);
 }
 
 KeyAccess WriteBuffer::Deserialize(ByteView bytes) const {
@@ -85,10 +82,17 @@ void WriteBuffer::Replace(ByteView key, const KeyAccess& before, const KeyAccess
   written_keys_ += change([](const KeyAccess& a) { return size_t{a.written()}; });
   certified_keys_ += change([](const KeyAccess& a) { return size_t{a.needs_certification()}; });
   bytes_ += change([&](const KeyAccess& a) { return a.empty() ? 0 : RequestBytesOf(key, a); });
+  if (before.written() != after.written()) {
+    const auto prefix = wire::ParseKeyPrefix(key);
+    if (prefix && prefix->keyspace == wire::Keyspace::kUser) {
+      uint64_t& count = writes_by_index_[{prefix->table, prefix->index}];
+      count = after.written() ? count + 1 : count - 1;
+    }
+  }
   if (after.empty()) return accesses_.Erase(key);
-  Bytes stored;
-  Serialize(after, &stored);
-  accesses_.Put(key, std::move(stored));
+  head_.clear();
+  SerializeHead(after, &head_);
+  accesses_.Put(key, head_, after.value);
 }
 
 void WriteBuffer::LogUndo(ByteView key, uint8_t locked, const KeyAccess& before) {
@@ -96,7 +100,8 @@ void WriteBuffer::LogUndo(ByteView key, uint8_t locked, const KeyAccess& before)
   PutU8(&record_, locked);
   PutVarint(&record_, key.size());
   record_.append(key);
-  Serialize(before, &record_);
+  SerializeHead(before, &record_);
+  record_.append(before.value);
   undo_.Push(record_);
   if (before.written()) undo_bytes_ += RequestBytesOf(key, before);
 }
@@ -189,6 +194,7 @@ void WriteBuffer::ForgetUndo() {
 void WriteBuffer::Clear() {
   ForgetUndo();
   accesses_.Clear();
+  writes_by_index_.clear();
   written_keys_ = certified_keys_ = bytes_ = 0;
 }
 

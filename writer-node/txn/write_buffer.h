@@ -5,6 +5,8 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "common/base/bytes.h"
@@ -77,6 +79,9 @@ class WriteBuffer {
   const Status& status() const { return status_; }
   bool has_writes() const { return written_keys_ > 0; }
   bool needs_certification() const { return certified_keys_ > 0; }
+  // Returns the number of written keys in each index of a user table.
+  using WritesByIndex = std::map<std::pair<TableId, IndexId>, uint64_t>;
+  const WritesByIndex& writes_by_index() const { return writes_by_index_; }
   // Returns the oldest base that any access has had, or KeyAccess::kNoBase.
   uint64_t oldest_base() const { return oldest_base_; }
   // Returns about the size of the accesses in a commit request.
@@ -106,7 +111,8 @@ class WriteBuffer {
   };
 
  private:
-  void Serialize(const KeyAccess& access, Bytes* out);
+  // Appends all of the access but its value.
+  void SerializeHead(const KeyAccess& access, Bytes* out);
   KeyAccess Deserialize(ByteView bytes) const;
   void Replace(ByteView key, const KeyAccess& before, const KeyAccess& after);
   void LogUndo(ByteView key, uint8_t locked, const KeyAccess& before);
@@ -122,10 +128,12 @@ class WriteBuffer {
   bool has_pending_ = false;
   uint64_t oldest_base_ = KeyAccess::kNoBase;
   size_t written_keys_ = 0;
+  WritesByIndex writes_by_index_;
   size_t certified_keys_ = 0;
   size_t bytes_ = 0;
   size_t undo_bytes_ = 0;
   Bytes record_;  // scratch space
+  Bytes head_;    // the same
   mutable Status status_;
 };
 
