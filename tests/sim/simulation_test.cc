@@ -323,6 +323,15 @@ TEST(Simulation, OneOfSixMayLoseWhatItHasAcknowledged) {
   EXPECT_GT(noticed, 0u);
 }
 
+TEST(Simulation, ReadsUnderALeaseAreFresh) {
+  const Plan plan = MakePlan(1, {{"members", 6},
+                                 {"lease_holders", 2},
+                                 {"upgrade_weight", 0},
+                                 {"replace_weight", 4},
+                                 {"fault_every_ms", 1000}});
+  EXPECT_GT(RunPlan(plan).leased_reads, 100u);
+}
+
 TEST(Simulation, MembersThatWereAwayGoOnFromSnapshots) {
   const Plan plan = MakePlan(3, {{"members", 6},
                                  {"log_bytes_max", 128 << 10},
