@@ -22,8 +22,9 @@ enum class Fault : uint8_t { kCallFails, kDiskFailsForAWhile, kPowerCut };
 Bytes KeyOf(uint64_t v) {
   return "key" + std::to_string(v % 7);
 }
+// One in 31 is long enough to be ingested.
 Bytes ValueOf(uint64_t v) {
-  return std::to_string(v) + Bytes(600, 'x');
+  return std::to_string(v) + Bytes(v % 31 == 17 ? 2000 : 600, 'x');
 }
 bool Deletes(uint64_t v) {
   return v % 5 == 0;
@@ -39,6 +40,7 @@ class Run {
     options.files = files_;
     options.write_buffer_bytes = 64 << 10;
     options.block_cache_bytes = 1 << 20;
+    options.ingest_bytes_min = 2000;
     return OpenRocksStoreOn(&env_, options);
   }
 

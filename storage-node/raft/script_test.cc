@@ -1,5 +1,6 @@
 // Scripts in testdata/ drive several members in one process, step by step. Commands:
-//   add-nodes n [learners=k] [append-bytes=b] [inflight=m] [trimmed=i]
+//   add-nodes n [learners=k] [append-bytes=b] [inflight=m] [trimmed=i] [hold-back]
+//   release id (SendHeldBack) | feed id (it has readers)
 //   campaign id | propose id text... | propose-bytes id n | read id context | transfer from to
 //   tick id n | tick-election id | heartbeat id
 //   process id | persist id [one] | report id | deliver [to=id] [drop=id]
@@ -87,7 +88,8 @@ class Script {
         {"step", &Script::StepRaw},        {"change", &Script::Change},
         {"config", &Script::ShowConfig},   {"join", &Script::Join},
         {"install", &Script::Install},     {"wanted", &Script::ShowWanted},
-        {"lose-tail", &Script::LoseTail},
+        {"lose-tail", &Script::LoseTail},  {"release", &Script::Release},
+        {"feed", &Script::Feed},
     };
     auto it = kCommands.find(test.command);
     if (it == kCommands.end()) return "unknown command";
@@ -114,6 +116,7 @@ class Script {
     options.inflight_messages_max = static_cast<int>(test_->GetUint("inflight", 64));
     options.uncommitted_bytes_max = test_->GetUint("uncommitted", 64 << 20);
     options.memory_bytes_max = test_->GetUint("memory", 64 << 20);
+    options.hold_back = test_->Has("hold-back");
     options.promote_lag_max = test_->GetUint("promote-lag", 1024);
     const std::vector<std::string> zones = test_->GetList("zones");
     for (uint64_t i = 1; i <= zones.size(); i++) {
@@ -147,6 +150,8 @@ class Script {
 
   void Read() { Say(Node(0).AskRead(std::stoull(args_.at(1)))); }
   void Transfer() { Say(Node(0).raft->TransferLeadership(Id(1))); }
+  void Release() { Node(0).raft->SendHeldBack(); }
+  void Feed() { Node(0).raft->SetFeeding(true); }
   void Unreachable() { Node(0).raft->OnUnreachable(Id(1)); }
   void Inflight() { Node(0).raft->SetInflightLimit(std::stoi(args_.at(1)), 1 << 20); }
   void Trim() { Node(0).Trim(LogIndex(std::stoull(args_.at(1)))); }

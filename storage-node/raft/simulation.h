@@ -81,6 +81,7 @@ class Simulation {
     node.append_bytes_max = options_.seed % 3 == 0 ? 1 : 120;  // 1: one entry each
     node.memory_bytes_max = 200;  // so that old entries are read from the disk
     node.peer_memory_step = LogIndex(3);
+    node.hold_back = options_.seed % 5 == 0;
     node.promote_lag_max = 5;
     node.voter_counts = {1, 2, 3, 4, 5, 6, 7};
     nodes_.push_back(std::make_unique<TestNode>(node, options_.plants));
@@ -145,6 +146,10 @@ class Simulation {
   void Report(size_t n) {
     if (!nodes_[n]->alive() || nodes_[n]->unreported.empty()) return;
     nodes_[n]->ReportDurable();
+    if (options_.seed % 5 == 0) {
+      nodes_[n]->raft->SetFeeding((n + proposals_ / 8) % 4 == 0);
+      if (proposals_ % 2 == 0 && nodes_[n]->raft->HoldsBack()) nodes_[n]->raft->SendHeldBack();
+    }
     Pump(n);
   }
 

@@ -49,7 +49,15 @@ wire::Verdict FakeCluster::Certify(ByteView request) {
   if (auto known = verdicts_.find(verdict.txn); known != verdicts_.end()) return known->second;
   const wire::PartOf& part = view->part();
   if (part.part == wire::Part::kChunk) {
-    chunks_[{verdict.txn.incarnation, part.large_sequence}].push_back(Bytes(request));
+    const TxnId large{verdict.txn.incarnation, part.large_sequence};
+    uint64_t staged = 0;
+    if (const auto before = chunks_.find(large); before != chunks_.end()) {
+      const auto last = wire::RequestView::Parse(before->second.back());
+      staged = last->part().accesses_before + last->access_count();
+    }
+    verdict.kind = wire::VerdictKind::kMalformed;
+    if (staged != part.accesses_before) return verdict;
+    chunks_[large].push_back(Bytes(request));
     verdict.kind = wire::VerdictKind::kStaged;
     verdicts_[verdict.txn] = verdict;
     return verdict;

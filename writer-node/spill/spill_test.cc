@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <random>
 #include <string>
@@ -54,6 +55,30 @@ TEST(SpillMapTest, AgreesWithAMapInMemory) {
   EXPECT_LT(map.runs(), 48u);
   map.Clear();
   EXPECT_EQ(workspace.file_bytes(), 0u);
+}
+
+TEST(SpillMapTest, ManyKeysInMemoryAgreeWithAMap) {
+  SpillMap map({Workspace::InMemory()}, 0);
+  std::map<Bytes, Bytes> model;
+  std::mt19937 random(1);
+  for (int round = 0; round < 300; ++round) {
+    // Runs of keys that ascend, descend or are scattered.
+    const int step = std::array{1, -1, 37}[round % 3];
+    const bool erases = random() % 3 == 0;
+    for (int i = 0, n = 20000 + static_cast<int>(random() % 2000); i < 150; ++i, n += step) {
+      const Bytes key = std::to_string(n);
+      ASSERT_EQ(map.Find(key)->has_value(), model.contains(key));
+      if (erases) {
+        map.Erase(key);
+        model.erase(key);
+      } else {
+        map.Put(key, key, std::to_string(round));
+        model[key] = key + std::to_string(round);
+      }
+    }
+  }
+  EXPECT_EQ(Walk(map, {}, {}, false), Entries(model.begin(), model.end()));
+  EXPECT_EQ(Walk(map, "21", "22", true), Entries(model.lower_bound("21"), model.lower_bound("22")));
 }
 
 TEST(SpillMapTest, MergesRunsOnlyForSearches) {

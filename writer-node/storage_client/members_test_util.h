@@ -61,6 +61,8 @@ class FakeMember : public rpc::ChannelHandler, public StreamObserver {
   bool lose_verdicts = false;
   // Certifies, and keeps the verdicts to itself; everything else is answered.
   bool keep_verdicts = false;
+  // Does nothing with this request the first time that it comes.
+  TxnId refuse_once;
   // Has no versions of the stream at or below it.
   Version trimmed;
   // Works so long on each batch of commits, one after the other.
@@ -238,7 +240,9 @@ class FakeMember : public rpc::ChannelHandler, public StreamObserver {
     const Result<std::vector<ByteView>> requests = wire::ParseCommitBody(payload);
     for (ByteView request : *requests) {
       watermark = wire::RequestView::Parse(request)->acked_watermark();
-      if (group_->leader == id_) {
+      const bool refused = wire::RequestView::Parse(request)->txn_id() == refuse_once;
+      if (refused) refuse_once = {};
+      if (group_->leader == id_ && !refused) {
         verdicts.push_back(group_->cluster.Certify(request));
       } else {
         wire::Verdict verdict;

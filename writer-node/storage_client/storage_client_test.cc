@@ -47,6 +47,32 @@ TEST(StorageClient, PartsArriveOnceWhateverIsLost) {
   });
 }
 
+TEST(StorageClient, AChunkThatOvertakesIsSentAgain) {
+  WithMembers([](Fixture& f) {
+    const TxnId txn = f.client->NextTxnId();
+    const auto stage = [&](const TxnId& id, uint64_t before) {
+      wire::RequestBuilder builder;
+      builder.AddPoint(wire::AccessKind::kUpdate, wire::Op::kPut, kPrefix + std::to_string(before),
+                       "v", Version());
+      builder.SetPart({wire::Part::kChunk, txn.sequence, before});
+      return f.client->Commit(id, builder, Milliseconds(30000))->kind;
+    };
+    EXPECT_EQ(stage(f.client->NextTxnId(), 0), wire::VerdictKind::kStaged);
+    // The member refuses the first of the next two, as one does whose queue is full.
+    const TxnId second = f.client->NextTxnId(), third = f.client->NextTxnId();
+    f.member(1).refuse_once = second;
+    env::FiberHandle earlier = env::Spawn(
+        f.loop, "chunk", [&] { EXPECT_EQ(stage(second, 1), wire::VerdictKind::kStaged); });
+    env::FiberHandle later = env::Spawn(
+        f.loop, "chunk", [&] { EXPECT_EQ(stage(third, 2), wire::VerdictKind::kStaged); });
+    earlier.Join();
+    later.Join();
+    // With nothing before it, a chunk that does not fit is malformed for good.
+    EXPECT_EQ(stage(f.client->NextTxnId(), 9), wire::VerdictKind::kMalformed);
+    f.client->Abandon(txn);
+  });
+}
+
 TEST(StorageClient, FollowsTheGroupAwayFromItsFlags) {
   WithMembers([](Fixture& f) {
     f.members.push_back(std::make_unique<FakeMember>(&f.group, f.network, MemberId(4)));
