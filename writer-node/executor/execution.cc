@@ -1,5 +1,6 @@
 // The top of an execution: streaming for what only reads, run-to-the-end with its two reasons to
 // run again for what changes or locks rows.
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/before_images.h"
 #include "writer-node/executor/code_host.h"
 #include "writer-node/executor/dml.h"
@@ -213,7 +214,9 @@ struct Execution::Impl {
 };
 
 Execution::Execution(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-Execution::~Execution() = default;
+Execution::~Execution() {
+  env::HoldLoopLock();
+}
 
 SqlResult<std::unique_ptr<Execution>> Execution::Start(planner::PlanRef plan,
                                                        const ExecContext& context) {

@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/env/fiber.h"
+#include "common/env/loop_lock.h"
 #include "common/tls/tls_stream.h"
 
 namespace borealis::pgwire {
@@ -156,6 +157,7 @@ bool Connection::has_buffered_sync() const {
 }
 
 Status Connection::Flush() {
+  env::HoldLoopLock();
   if (out_.size() > 0) {
     bytes_sent_ += out_.size();
     stream_->Write(out_.Take());

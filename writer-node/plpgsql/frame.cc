@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/env/loop_lock.h"
+
 namespace borealis::plpgsql {
 namespace {
 
@@ -89,6 +91,7 @@ void Frame::SetTriggerVariables() {
 }
 
 SqlStatus Frame::Run(Datum* out) {
+  const env::ParallelScope scope;
   std::vector<Frame*>& frames = runtime_.frames_;
   const auto here = reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
   if (frames.empty()) runtime_.stack_top_ = here;

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/plpgsql/conditions.h"
 #include "writer-node/plpgsql/frame.h"
 
@@ -46,7 +47,10 @@ SqlStatus Frame::Exec(const Block& block) {
     SQL_RETURN_IF_ERROR(Exec(block.body));
   } else {
     ++subtransactions_;
-    SqlStatus status = host_.InSubtransaction([&] { return Exec(block.body); });
+    SqlStatus status = host_.InSubtransaction([&] {
+      const env::ParallelScope scope;
+      return Exec(block.body);
+    });
     --subtransactions_;
     if (!status.ok()) SQL_RETURN_IF_ERROR(Handle(block, std::move(status)));
   }

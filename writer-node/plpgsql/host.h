@@ -50,6 +50,8 @@ struct CursorOptions {
   bool pinned = false;  // a loop reads it, so it outlives COMMIT and ROLLBACK
 };
 
+// Code may call it without the loop lock, so a method that uses shared data takes the lock first.
+// A Work that is called with the lock returns with it.
 class Host {
  public:
   virtual ~Host() = default;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "common/env/loop_lock.h"
 #include "common/sql/routine_runner.h"
 #include "writer-node/executor/code_host.h"
 #include "writer-node/plpgsql/host.h"
@@ -56,9 +57,12 @@ class Runtime final : public sql::RoutineRunner {
   sql::SqlResult<std::shared_ptr<Instance>> InstanceFor(const catalog::RoutinePtr& routine,
                                                         const Invocation& invocation);
   sql::SqlStatus Invoke(catalog::Oid routine, const Invocation& invocation, sql::Datum* out);
-  // Lets other sessions run now and then, and fails once the statement is cancelled.
+  // Lets other sessions run now and then, and fails once the statement is cancelled. The code goes
+  // on without the loop lock until it calls its host.
   sql::SqlStatus CheckCancel(sql::SessionContext& session) {
-    return ++steps_ % 32 == 0 ? session.CheckCancel() : sql::SqlStatus();
+    if (++steps_ % 32 != 0) return {};
+    env::ReleaseLoopLock();
+    return session.CheckCancel();
   }
 
   Host* const host_;

@@ -1,6 +1,7 @@
 // Tracks who the session is: its database, its roles and the schemas that it searches.
 #include <algorithm>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/access/plan_privileges.h"
 #include "writer-node/session/ddl.h"
@@ -102,6 +103,7 @@ const PlanScope& Session::ScopeFor(const catalog::CatalogSnapshot& snapshot) {
 }
 
 std::vector<std::string> Session::SearchPath(bool with_implicit) {
+  env::HoldLoopLock();
   const PlanScope& scope = ScopeFor(*StatementCatalog());
   std::vector<std::string> path = scope.search_path;
   std::erase(path, "pg_temp");

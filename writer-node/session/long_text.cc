@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "common/env/loop_lock.h"
+
 namespace borealis::session {
 namespace {
 
@@ -30,7 +32,11 @@ size_t ParseBytesOf(std::string_view text) {
 
 sql::SqlResult<std::vector<parser::ParsedStatement>> ParseWithinBudget(
     std::string_view text, spill::Workspace* workspace) {
-  if (text.size() < kLongTextBytes) return parser::Parse(text);
+  if (text.size() < kLongTextBytes) {
+    const env::ParallelScope scope;
+    env::ReleaseLoopLock();
+    return parser::Parse(text);
+  }
   size_t bytes = 0;
   workspace->RunBlocking([&] { bytes = ParseBytesOf(text); });
   if (const Status room = workspace->CheckAllocation(bytes); !room.ok()) {

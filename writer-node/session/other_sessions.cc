@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/session.h"
@@ -47,6 +48,7 @@ sql::SqlResult<bool> Session::AwaitSessions(const std::function<SqlResult<bool>(
 }
 
 sql::SqlResult<bool> Session::SignalBackend(int32_t pid, bool terminate, int64_t timeout_ms) {
+  env::HoldLoopLock();
   using Kind = SessionSignal::Kind;
   ClusterView& cluster = manager_->cluster();
   SQL_ASSIGN_OR_RETURN_BASE(const auto target, cluster.Sessions(pid));
@@ -169,6 +171,7 @@ void Session::CountStatement(Query& query, std::string_view literal_text, const 
 
 sql::SqlStatus Session::ResetStatementStatistics(uint32_t role, uint32_t database,
                                                  int64_t query_id) {
+  env::HoldLoopLock();
   if (!catalog::RoleAccess(*StatementCatalog(), current_role()).superuser()) {
     return catalog::PermissionDenied("function", "pg_stat_statements_reset");
   }

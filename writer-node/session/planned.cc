@@ -8,6 +8,7 @@
 // answered, also before an error is. When it does not stand, what the statement did is undone and
 // it starts again with that catalog. Statements that read system tables, and in repeatable read
 // those that are not a single point write, take the snapshot first: they need it anyway.
+#include "common/env/loop_lock.h"
 #include "writer-node/planner/explain.h"
 #include "writer-node/session/access/plan_privileges.h"
 #include "writer-node/session/code/code_session.h"
@@ -48,10 +49,12 @@ sql::IoContext Session::Io() {
 }
 
 catalog::SnapshotPtr Session::LatestCatalog() {
+  env::HoldLoopLock();
   return services_.catalog->LatestFor(database_oid_);
 }
 
 sql::SqlResult<catalog::SnapshotPtr> Session::ExactCatalog() {
+  env::HoldLoopLock();
   Result<catalog::SnapshotPtr> snapshot = services_.catalog->ForTxn(block_.txn());
   if (!snapshot.ok()) {
     return executor::FromTxn(snapshot.status(), *block_.txn(), statement_catalog_.get());

@@ -1,9 +1,13 @@
 // Pulls the rows of a started statement, and sends them to the client.
+#include "common/env/loop_lock.h"
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
 namespace {
+
+// Rows after these are formatted without the loop lock.
+constexpr uint64_t kRowsPerLockRelease = 16;
 
 std::string TagOf(const planner::Plan& plan, uint64_t rows) {
   const bool insert = plan.command == planner::CommandKind::kInsert;
@@ -30,6 +34,7 @@ sql::SqlResult<bool> Session::NextRow(Portal* portal, sql::Row* row) {
 sql::SqlStatus Session::RunPlanned(Portal* portal, int64_t limit, bool auto_commit,
                                    Outcome* outcome, const RowSink& sink) {
   if (!portal->done) SQL_RETURN_IF_ERROR(StartPlanned(portal, auto_commit));
+  const env::ParallelScope scope;
   uint64_t count = 0;
   sql::Row row;
   portal->pulling = true;
@@ -45,7 +50,7 @@ sql::SqlStatus Session::RunPlanned(Portal* portal, int64_t limit, bool auto_comm
       break;
     }
     SQL_RETURN_IF_ERROR(sink != nullptr ? sink(row) : SendRow(*portal, portal->formats, row));
-    ++count;
+    if (++count % kRowsPerLockRelease == 0 && sink == nullptr) env::ReleaseLoopLock();
   }
   portal->pulling = false;
   const bool select = portal->plan->command == planner::CommandKind::kSelect;

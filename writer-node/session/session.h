@@ -4,6 +4,7 @@
 // Each section of the class below names the file that implements it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -504,8 +505,8 @@ class Session final : public sql::SessionContext,
   int nesting_ = 0;                     // of RunNested
   catalog::Oid nested_role_ = 0;        // NestedOptions::role
   const Portal* ddl_portal_ = nullptr;  // while it runs; has the parameters of CREATE TABLE AS
-  std::vector<catalog::Oid> written_tables_;  // it may use their identity sequences
-  CancelReason cancel_ = CancelReason::kNone;
+  std::vector<catalog::Oid> written_tables_;                // it may use their identity sequences
+  std::atomic<CancelReason> cancel_ = CancelReason::kNone;  // also read without the loop lock
   env::FiberEvent cancel_event_;
   env::TimerId timeout_timer_ = env::TimerId::kNone;
   env::WallTime statement_started_;

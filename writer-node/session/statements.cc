@@ -1,4 +1,5 @@
 // Running one statement in its transaction; running it again when it lost.
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/give_way.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/ddl_host.h"
@@ -93,6 +94,7 @@ sql::SqlStatus Session::Explain(SqlStatus status) const {
 }
 
 sql::HistoryAccess* Session::History() {
+  env::HoldLoopLock();
   return &Hooks<HistorySession>();
 }
 

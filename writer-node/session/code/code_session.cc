@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/executor/deferred_triggers.h"
 #include "writer-node/session/access/plan_privileges.h"
@@ -24,6 +25,7 @@ sql::RoutineRunner* Session::Routines() {
 }
 
 sql::SqlStatus Session::DumpExtensionTable(uint32_t table, std::string_view condition) {
+  env::HoldLoopLock();
   return code_->DumpExtensionTable(table, condition);
 }
 
@@ -110,6 +112,7 @@ std::unique_ptr<executor::RowStore> CodeSession::NewRowStore() {
 }
 
 sql::SqlStatus CodeSession::Nest(bool keeps_snapshot, const plpgsql::Work& work) {
+  env::HoldLoopLock();
   const size_t written_tables = session_.written_tables_.size();
   sql::SqlStatus status;
   {
@@ -131,6 +134,7 @@ sql::SqlStatus CodeSession::AsStatement(const plpgsql::Work& work) {
 
 sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
                                       const plpgsql::Work& work) {
+  env::HoldLoopLock();
   Settings& settings = session_.settings_;
   const Settings::Mark before = settings.SetMark();
   std::vector<std::string> outer_values;
@@ -160,6 +164,7 @@ sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
 }
 
 sql::SqlStatus CodeSession::InSubtransaction(const plpgsql::Work& work) {
+  env::HoldLoopLock();
   TransactionBlock& block = session_.block_;
   const size_t level = block.savepoints();
   SQL_RETURN_IF_ERROR(block.BeginSubtransaction());
@@ -177,6 +182,7 @@ sql::SqlStatus CodeSession::InSubtransaction(const plpgsql::Work& work) {
 }
 
 sql::SqlStatus CodeSession::EndTransaction(bool commit, bool chain) {
+  env::HoldLoopLock();
   SQL_RETURN_IF_ERROR(session_.CancelStatus());
   sql::SqlStatus status = session_.block_.StartNext(commit, chain, Catalog().get());
   std::erase_if(session_.portals_,

@@ -3,6 +3,7 @@
 #include <iterator>
 #include <utility>
 
+#include "common/env/loop_lock.h"
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_ddl.h"
 #include "writer-node/ddl/ddl.h"
@@ -167,6 +168,7 @@ std::unique_ptr<plpgsql::Query> CodeSession::Prepare(
 
 sql::SqlResult<planner::PlanRef> CodeSession::Plan(plpgsql::Query& query,
                                                    binder::Variables& variables) {
+  env::HoldLoopLock();
   const VariablesInUse use(query, &variables);
   const catalog::SnapshotPtr catalog = Catalog();
   return PlanFor((use.query()->inner != nullptr ? use.query()->inner : use.query()).get(), catalog,
@@ -193,6 +195,7 @@ SqlStatus CodeSession::RequireReadOnly(Query* query) {
 
 SqlStatus CodeSession::Run(const plpgsql::QueryRun& run, plpgsql::QueryResult* result,
                            const plpgsql::RowSink& sink) {
+  env::HoldLoopLock();
   *result = {};
   const VariablesInUse use(run.query, &run.variables);
   if (run.read_only) SQL_RETURN_IF_ERROR(RequireReadOnly(use.query().get()));
@@ -307,6 +310,7 @@ SqlStatus CodeSession::CheckTablesInUse() {
 
 SqlStatus CodeSession::OpenCursor(const plpgsql::QueryRun& run,
                                   const plpgsql::CursorOptions& options, std::string* name) {
+  env::HoldLoopLock();
   using Scroll = CursorPosition::Scroll;
   const VariablesInUse use(run.query, &run.variables);
   if (!IsPlanned(*use.query()->statement))
@@ -346,6 +350,7 @@ SqlStatus CodeSession::OpenCursor(const plpgsql::QueryRun& run,
 SqlStatus CodeSession::FetchCursor(const std::string& name, parser::FetchDirection direction,
                                    int64_t count, plpgsql::QueryResult* result,
                                    const plpgsql::RowSink& sink) {
+  env::HoldLoopLock();
   SQL_ASSIGN_OR_RETURN(Portal* const cursor, session_.FindCursor(name));
   if (cursor->pulling) return CursorIsRunning(name);
   SetResultPlan(cursor->plan, result);
@@ -362,6 +367,7 @@ SqlStatus CodeSession::FetchCursor(const std::string& name, parser::FetchDirecti
 }
 
 SqlStatus CodeSession::CloseCursor(const std::string& name) {
+  env::HoldLoopLock();
   SQL_ASSIGN_OR_RETURN(const Portal* const cursor, session_.FindCursor(name));
   if (cursor->pulling) return CursorIsRunning(name);
   session_.portals_.erase(name);
@@ -370,6 +376,7 @@ SqlStatus CodeSession::CloseCursor(const std::string& name) {
 
 sql::SqlResult<sql::Datum> CodeSession::CursorKey(const std::string& name, uint32_t table,
                                                   uint32_t index, size_t column) {
+  env::HoldLoopLock();
   SQL_ASSIGN_OR_RETURN(Portal* const cursor, session_.FindCursor(name));
   if (cursor->pulling) return CursorIsRunning(name);
   const std::vector<binder::CursorKey>& keys = cursor->plan->cursor_keys;
