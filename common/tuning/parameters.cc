@@ -19,8 +19,9 @@ constexpr const char* kLogLevel = "log-level";
 
 // Flags that say who a program is or whom it trusts are not tunable. Nor are addresses and paths.
 bool IsTunable(const config::Parameter& flag) {
-  constexpr std::array<std::string_view, 7> kFixed = {
-      "rank", "join", "chaos-enabled", "tls-mode", "client-tls", "read-only", "hold-level"};
+  constexpr std::array<std::string_view, 8> kFixed = {
+      "rank",       "join",      "chaos-enabled", "tls-mode",
+      "client-tls", "read-only", "hold-level",    "buffer-pool-test-mode"};
   return !flag.required && flag.type != config::Type::kString &&
          std::ranges::find(kFixed, flag.name) == kFixed.end();
 }

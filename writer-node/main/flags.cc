@@ -122,6 +122,29 @@ size_t LoopCount(int64_t given) {
       std::clamp<int64_t>(std::llround(env::CgroupCpuLimit().value_or(1)), 1, most));
 }
 
+struct PoolFlags {
+  config::Param<int64_t> size;
+  config::Param<std::string> test_mode;
+
+  void Use(Flags* flags) const {
+    flags->buffer_pool_size = *size;
+    flags->verify_buffer_pool = *test_mode != "off";
+    flags->plant_buffer_pool_bug = *test_mode == "verify-planted-bug";
+  }
+};
+
+PoolFlags RegisterPoolFlags(config::Registry& registry) {
+  return {
+      registry.Size(Named("buffer-pool-size",
+                          "Memory for cached rows, at most 5/8 of the memory budget; -1: 3/8 of "
+                          "it; 0: no buffer pool."),
+                    -1, -1, int64_t{1} << 46),
+      registry.Enum(Named("buffer-pool-test-mode",
+                          "Repeats every read on a member, and fails it if the answers differ; "
+                          "the planted bug makes them differ. For tests only."),
+                    "off", {"off", "verify", "verify-planted-bug"})};
+}
+
 struct SlotFlags {
   config::Param<int64_t> count, keep_size;
 };
@@ -232,6 +255,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       Named("memory-limit",
             "Memory budget; 0: the limit of the cgroup, or else half of the machine's memory."),
       0, 0, int64_t{1} << 46);
+  const PoolFlags pool = RegisterPoolFlags(registry);
   const auto loops = RegisterLoopsFlag(registry);
   auto connections = registry.Int(Named("max-connections", "Sessions at once."), 1000, 1, 100000);
   auto snapshot_age = registry.Time(
@@ -304,6 +328,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   flags.temp_directory = CheckedTempDirectory(*temp);
   flags.memory_limit = static_cast<uint64_t>(*memory);
   if (*memory != 0 && *memory < 64 << 20) Refuse("--memory-limit must be 0 or at least 64MiB");
+  pool.Use(&flags);
   flags.loops = LoopCount(*loops);
   flags.connections_max = static_cast<size_t>(*connections);
   flags.snapshots.age_max = std::chrono::duration_cast<milliseconds>(*snapshot_age);

@@ -31,7 +31,10 @@ struct Flags {
   std::optional<std::string> initial_owner_password;
   txn::TxnManager::SnapshotLimits snapshots;
   std::string temp_directory;
-  uint64_t memory_limit = 0;  // 0: from the cgroup or the machine
+  uint64_t memory_limit = 0;      // 0: from the cgroup or the machine
+  int64_t buffer_pool_size = -1;  // -1: from the memory limit; 0: no pool
+  bool verify_buffer_pool = false;
+  bool plant_buffer_pool_bug = false;
   size_t loops = 1;
   size_t connections_max = 1000;
   replication::SlotOptions slots;

@@ -7,6 +7,7 @@
 
 #include "common/env/memory.h"
 #include "common/obs/metrics.h"
+#include "writer-node/buffer_pool/pool.h"
 #include "writer-node/spill/workspace.h"
 
 namespace borealis::writer_main {
@@ -23,7 +24,19 @@ class MemoryBudget {
 
   spill::Workspace* workspace() { return &workspace_; }
 
+  // Returns the size of the buffer pool for the flag's value, where a negative one means the
+  // default.
+  size_t PoolBytes(int64_t flag) const;
+  // Lets the pool give way to statements. It must live for as long as they run.
+  void SetPool(buffer_pool::Pool* pool) { pool_ = pool; }
+  // Sets the pool's capacity to what the rest of the process leaves. To be called some ten times a
+  // second.
+  void FitPool();
+
  private:
+  void ShrinkPool(size_t bytes);
+
+  buffer_pool::Pool* pool_ = nullptr;
   env::ResidentMemory resident_;
   spill::Workspace workspace_;
   env::HeapTrimmer trimmer_;

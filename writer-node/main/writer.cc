@@ -18,6 +18,7 @@ constexpr env::Duration kBootPause = milliseconds(200);
 constexpr env::Duration kNamePause = milliseconds(5000);
 constexpr env::Duration kPasswordPeriod = milliseconds(1000);
 constexpr env::Duration kProbePeriod = milliseconds(500);
+constexpr env::Duration kPoolPeriod = milliseconds(100);
 constexpr milliseconds kProbeTimeout{2000};
 constexpr milliseconds kFenceTimeout{1000};
 constexpr int kSuperuserAttempts = 20;
@@ -62,8 +63,14 @@ Writer::Writer(const Flags& flags, env::LoopGroup& loops, env::Network& network,
       memory_(flags.memory_limit, flags.temp_directory, loop_.clock(), &metrics),
       storage_(loop_, cluster, env::SystemRandom(), logger.Component("storage_client"), &metrics,
                flags.storage),
-      reader_(&storage_),
-      txns_(&storage_, &reader_, flags.snapshots),
+      pool_(loop_, &storage_, &metrics,
+            {.bytes_max = memory_.PoolBytes(flags.buffer_pool_size),
+             .ignore_large_transactions = flags.plant_buffer_pool_bug}),
+      verifier_(flags.verify_buffer_pool
+                    ? std::make_unique<buffer_pool::Verifier>(&pool_, &storage_, &metrics, logger_)
+                    : nullptr),
+      txns_(&storage_, verifier_ ? static_cast<buffer_pool::Reader*>(verifier_.get()) : &pool_,
+            flags.snapshots),
       catalog_(&txns_, &storage_.sequences()),
       sweeper_(
           &txns_, &env::SystemRandom(),
@@ -74,6 +81,11 @@ Writer::Writer(const Flags& flags, env::LoopGroup& loops, env::Network& network,
                 MakeSessionOptions(flags)),
       fibers_(loop_),
       password_(flags.superuser_password) {
+  memory_.SetPool(&pool_);
+  if (flags.buffer_pool_size > static_cast<int64_t>(pool_.bytes_max())) {
+    logger_.Warning("the buffer pool is limited to 5/8 of the memory budget",
+                    {{"asked_bytes", flags.buffer_pool_size}, {"bytes", pool_.bytes_max()}});
+  }
   txns_.set_workspace(memory_.workspace());
   storage_.SetOnFenced([on_fatal = std::move(on_fatal)] {
     on_fatal(Status(Code::kFenced, "this incarnation was fenced: the process must start again"));
@@ -98,6 +110,10 @@ Status Writer::Start() {
   }
   if (!flags_.proxy_listen.empty()) RETURN_IF_ERROR(proxies_.Start(cluster_, flags_.proxy_listen));
   fibers_.Spawn("load", [this] { load_.Run(); });
+  if (pool_.bytes_max() > 0) {
+    fibers_.Spawn("pool-loader", [this] { pool_.RunLoader(); });
+    fibers_.Spawn("pool", [this] { MaintainPool(); });
+  }
   fibers_.Spawn("boot", [this] { Boot(); });
   return Status::Ok();
 }
@@ -227,6 +243,13 @@ void Writer::Probe() {
     Result<Version> version = storage_.ReadIndex(kProbeTimeout);
     last_probe_ = version.ok() ? Status::Ok() : version.status();
     if (!env::FiberSleep(kProbePeriod).ok()) return;
+  }
+}
+
+void Writer::MaintainPool() {
+  while (env::FiberSleep(kPoolPeriod).ok()) {
+    pool_.Maintain(txns_.OldestSnapshot());
+    memory_.FitPool();
   }
 }
 

@@ -14,7 +14,8 @@
 #include "common/obs/log.h"
 #include "common/obs/metrics.h"
 #include "proto/admin.pb.h"
-#include "writer-node/buffer_pool/buffer_pool.h"
+#include "writer-node/buffer_pool/pool.h"
+#include "writer-node/buffer_pool/verifier.h"
 #include "writer-node/catalog/analyzer.h"
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/sweeper.h"
@@ -60,6 +61,7 @@ class Writer {
   Status EnsureSuperuserOnce();
   void WatchPassword();
   void Probe();
+  void MaintainPool();
   void RunShutdown();
 
   const Flags flags_;
@@ -71,7 +73,8 @@ class Writer {
   const std::function<void()> on_stopped_;
   MemoryBudget memory_;
   storage_client::StorageClient storage_;
-  buffer_pool::PassThrough reader_;
+  buffer_pool::Pool pool_;  // before the other observers of the stream
+  const std::unique_ptr<buffer_pool::Verifier> verifier_;  // null but in the test mode
   txn::TxnManager txns_;
   catalog::Catalog catalog_;
   catalog::Sweeper sweeper_;

@@ -46,6 +46,13 @@ Status Workspace::CheckAllocation(size_t bytes) {
 Status Workspace::CheckBelow(size_t threshold) {
   if (memory_used() <= threshold) return Status::Ok();
   env::HoldLoopLock();
+  // No statement fails while there is a cache to take the memory from.
+  for (size_t used = memory_used(); used > threshold && cache_bytes() > 0;) {
+    options_.shrink_cache(used - threshold + memory_limit() / 16);
+    if (options_.release_memory) options_.release_memory();
+    used = memory_used();
+    if (used <= threshold) return Status::Ok();
+  }
   // Releasing takes milliseconds, so it is repeated only after some growth, or after a statement
   // has failed and freed its memory.
   if (options_.release_memory && memory_used() > used_after_release_ + memory_limit() / 64) {

@@ -27,6 +27,10 @@ class Workspace {
     std::function<size_t()> memory_used = {};
     // Returns freed memory to the operating system, so that memory_used falls. May be unset.
     std::function<void()> release_memory = {};
+    // Returns the part of memory_used that is a cache; cheap and thread-safe. Unset: always 0.
+    std::function<size_t()> cache_bytes = {};
+    // Frees so many bytes of the cache, or all of it. Set together with cache_bytes.
+    std::function<void(size_t)> shrink_cache = {};
     // Threads that write and close files. With none the caller does it.
     size_t io_threads = 0;
   };
@@ -48,7 +52,8 @@ class Workspace {
   bool ShouldSpill(size_t held, size_t allowance) const {
     return can_spill() && (held > allowance || (held > kNeverSpilledBytes && IsTight()));
   }
-  bool IsTight() const { return memory_used() > options_.memory_limit / 2; }
+  // A cache does not count, since it gives way.
+  bool IsTight() const { return memory_used() > options_.memory_limit / 2 + cache_bytes(); }
 
   // Returns kResourceExhausted if a statement that holds `held` bytes must end so that the process
   // stays within its limit. Those that hold much end first.
@@ -67,6 +72,7 @@ class Workspace {
   friend class TempFile;
   static constexpr size_t kNeverSpilledBytes = 512u << 10;
 
+  size_t cache_bytes() const { return options_.cache_bytes ? options_.cache_bytes() : 0; }
   Status CheckBelow(size_t threshold);
   Result<std::unique_ptr<env::File>> CreateFile();  // any thread
 
