@@ -29,6 +29,11 @@ class AggregateState {
   virtual SqlStatus Merge(const AggregateState& later) {
     return InternalError("aggregate states cannot be merged");
   }
+  // Returns the state as one value, for MergeSaved() in another process. Its form is part of the
+  // fragment format (docs/formats/fragments.md). Both require Aggregate::partial.
+  virtual SqlResult<Datum> Save() { return Finish(); }
+  // Does what Merge() does with a state that was saved.
+  virtual SqlStatus MergeSaved(const Datum& saved) { return Add(&saved); }
   // Returns the result for the rows so far. The state is unchanged: more rows may follow.
   virtual SqlResult<Datum> Finish() = 0;
   virtual size_t memory_bytes() const { return 64; }
@@ -51,6 +56,12 @@ struct Aggregate {
   // pg_aggregate.aggsortop: "<" if the result is the first non-null value in ascending order (min),
   // ">" if in descending order (max), else empty.
   std::string_view sort_operator = {};
+  // States can be saved, and merging them gives exactly the result of adding all rows to one.
+  bool partial = false;
+  // Calls states[i]->Add(rows[i] + offset) for each i below `count`, without virtual calls. May be
+  // null.
+  SqlStatus (*add_rows)(AggregateState* const* states, const Datum* const* rows, size_t offset,
+                        size_t count) = nullptr;
 };
 
 struct ResolvedAggregate {

@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "common/sql/functions_internal.h"
+#include "common/sql/numbers/small_numeric.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
 
@@ -60,7 +61,7 @@ SqlStatus DoubleToFloat(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   return {};
 }
 SqlStatus IntToNumeric(CallInfo& call, const Datum* a, size_t n, Datum* out) {
-  *out = Datum::Of(Numeric::FromInt(a[0].int_value()));
+  *out = SmallNumeric{a[0].int_value(), 0}.ToDatum();
   return {};
 }
 SqlStatus NumericToInt(CallInfo& call, const Datum* a, size_t n, Datum* out) {

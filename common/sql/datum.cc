@@ -11,13 +11,6 @@
 
 namespace borealis::sql {
 
-// A counted, immutable string: header and bytes in one allocation.
-struct Datum::Block {
-  std::atomic<uint32_t> refs{1};
-  uint32_t size;
-  char* data() { return reinterpret_cast<char*>(this + 1); }
-};
-
 struct Datum::ArrayBlock {
   std::atomic<uint32_t> refs{1};
   ArrayValue value;
@@ -48,10 +41,10 @@ Datum Datum::Bytes(DatumKind kind, std::string_view v) {
   return d;
 }
 
-std::string_view Datum::bytes() const {
+void Datum::Own() {
   static_assert(offsetof(Datum, inline_) == 2 && offsetof(Datum, u_) == 8);
-  if (length_ == kOnHeap) return {u_.block->data(), u_.block->size};
-  return {reinterpret_cast<const char*>(this) + offsetof(Datum, inline_), length_};
+  if (length_ == kOnHeap) return Ref();
+  *this = Bytes(kind_, bytes());
 }
 
 void Datum::Ref() const {
@@ -127,15 +120,21 @@ ArrayValue* Datum::unshared_array() {
   return u_.array->refs.load(std::memory_order_acquire) == 1 ? &u_.array->value : nullptr;
 }
 
+RecordValue* Datum::unshared_record() {
+  BOREALIS_CHECK(kind_ == DatumKind::kRecord);
+  return u_.record->refs.load(std::memory_order_acquire) == 1 ? &u_.record->value : nullptr;
+}
+
 const ArrayValue& Datum::array_value() const {
   BOREALIS_CHECK(kind_ == DatumKind::kArray);
   return u_.array->value;
 }
 
-size_t Datum::memory_bytes() const {
-  if (!on_heap()) return sizeof(Datum);
-  if (kind_ < DatumKind::kArray) return sizeof(Datum) + sizeof(Block) + u_.block->size;
-  size_t total = sizeof(Datum) + sizeof(ArrayBlock);
+size_t Datum::IndirectBytes() const {
+  if (kind_ < DatumKind::kArray) {
+    return bytes().size() <= kInlineBytes ? 0 : sizeof(Block) + bytes().size();
+  }
+  size_t total = sizeof(ArrayBlock);
   const bool is_array = kind_ == DatumKind::kArray;
   for (const Datum& e : is_array ? u_.array->value.elements : u_.record->value.fields) {
     total += e.memory_bytes();
@@ -249,7 +248,7 @@ uint64_t HashDatum(const Datum& d) {
     case DatumKind::kString:
       return std::hash<std::string_view>{}(TrimPadding(d.string_value()));
     case DatumKind::kNumeric:
-      return d.numeric_value().Hash();
+      return Mix(HashNumericDatum(d));
     case DatumKind::kInterval: {
       const __int128 length = LengthOf(d);
       return Mix(static_cast<uint64_t>(length) ^ Mix(static_cast<uint64_t>(length >> 64)));

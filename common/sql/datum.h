@@ -17,9 +17,14 @@
 // Enums (as the sort key of their label) and all further types are held as kString.
 // Copies of long strings share one immutable block with an atomic count: plans are read by several
 // threads.
+//
+// A borrowed Datum points to bytes that it does not own. A copy of it owns its bytes, so code that
+// gets a `const Datum&` need not know. Only moves keep the loan: borrowed values therefore live in
+// storage that others see as const (batch/row_batch.h).
 #pragma once
 
 #include <atomic>
+#include <bit>
 #include <cstring>
 #include <string>
 #include <string_view>
@@ -52,18 +57,15 @@ class Datum {
   }
   Datum(const Datum& other) noexcept {
     Copy(other);
-    if (on_heap()) Ref();
+    if (indirect()) Own();
   }
   Datum(Datum&& other) noexcept {
     Copy(other);
     other.kind_ = DatumKind::kNull;
   }
   Datum& operator=(const Datum& other) noexcept {
-    if (this != &other) {
-      if (other.on_heap()) other.Ref();
-      if (on_heap()) Unref();
-      Copy(other);
-    }
+    if (indirect() || other.indirect()) return *this = Datum(other);
+    if (this != &other) Copy(other);
     return *this;
   }
   Datum& operator=(Datum&& other) noexcept {
@@ -108,6 +110,23 @@ class Datum {
   // `definition` is that of the record's type; if it is null, readers use the static type's.
   static Datum Record(TypeDefinitionPtr definition, std::vector<Datum> fields);
 
+  // These overwrite the value in place.
+  void SetNull() { Reset(DatumKind::kNull, 0, 0); }
+  void SetBool(bool v) { Reset(DatumKind::kBool, 0, v ? 1 : 0); }
+  void SetInt(int64_t v) { Reset(DatumKind::kInt, 0, v); }
+  void SetDouble(double v) { Reset(DatumKind::kDouble, 0, std::bit_cast<int64_t>(v)); }
+  // Borrows the bytes of a kString, kNumeric or kInterval. They must outlive the value.
+  void Borrow(DatumKind kind, std::string_view v) {
+    Reset(kind, kBorrowed | uint64_t{static_cast<uint32_t>(v.size())} << 24,
+          reinterpret_cast<intptr_t>(v.data()));
+  }
+  // Assigns another Datum, and borrows if that does.
+  void Alias(const Datum& other) {
+    if (other.on_heap()) other.Ref();
+    if (on_heap()) Unref();
+    Copy(other);
+  }
+
   DatumKind kind() const { return kind_; }
   bool is_null() const { return kind_ == DatumKind::kNull; }
 
@@ -142,22 +161,47 @@ class Datum {
   // Returns the array for a change in place; null if another Datum shares it.
   ArrayValue* unshared_array();
   const RecordValue& record_value() const;
+  // Returns the record for a change in place; null if another Datum shares it.
+  RecordValue* unshared_record();
 
   // kBool and true: what WHERE keeps.
   bool is_true() const { return kind_ == DatumKind::kBool && u_.i != 0; }
 
   // Heap bytes held (shared ones counted whole), plus sizeof(Datum): for memory bounds.
-  size_t memory_bytes() const;
+  size_t memory_bytes() const { return sizeof(Datum) + (indirect() ? IndirectBytes() : 0); }
 
  private:
-  struct Block;
+  // A counted, immutable string: header and bytes in one allocation.
+  struct Block {
+    std::atomic<uint32_t> refs{1};
+    uint32_t size = 0;
+    char* data() { return reinterpret_cast<char*>(this + 1); }
+  };
   struct ArrayBlock;
   struct RecordBlock;
   static constexpr uint8_t kOnHeap = 0xff;
+  static constexpr uint8_t kBorrowed = 0xfe;
 
   static Datum Bytes(DatumKind kind, std::string_view v);
   bool on_heap() const { return kind_ >= DatumKind::kString && length_ == kOnHeap; }
-  std::string_view bytes() const;
+  bool indirect() const { return kind_ >= DatumKind::kString && length_ >= kBorrowed; }
+  std::string_view bytes() const {
+    if (length_ < kBorrowed) return {reinterpret_cast<const char*>(this) + 2, length_};
+    if (length_ == kOnHeap) return {u_.block->data(), u_.block->size};
+    uint32_t size;
+    std::memcpy(&size, inline_ + 2, 4);
+    return {u_.borrowed, size};
+  }
+  // `rest` is the seven bytes that follow kind_, in little-endian order.
+  void Reset(DatumKind kind, uint64_t rest, int64_t word) {
+    if (on_heap()) Unref();
+    const uint64_t head = static_cast<uint8_t>(kind) | rest << 8;
+    std::memcpy(static_cast<void*>(this), &head, 8);
+    u_.i = word;
+  }
+  // Turns a bitwise copy of an indirect value into a value of its own.
+  void Own();
+  size_t IndirectBytes() const;
   void Copy(const Datum& other) noexcept {
     std::memcpy(static_cast<void*>(this), static_cast<const void*>(&other), sizeof(Datum));
   }
@@ -165,12 +209,13 @@ class Datum {
   void Unref() const;
 
   DatumKind kind_;
-  uint8_t length_ = 0;  // of an inline string; kOnHeap: u_.block
-  char inline_[6] = {};
+  uint8_t length_ = 0;   // of an inline string; kOnHeap: u_.block; kBorrowed: u_.borrowed
+  char inline_[6] = {};  // of a borrowed value, the last four hold its size
   union {
     int64_t i;
     double d;
     Block* block;
+    const char* borrowed;
     ArrayBlock* array;
     RecordBlock* record;
     char tail[8];

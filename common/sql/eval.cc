@@ -20,26 +20,26 @@ SqlStatus IntOutOfRange(const char* type) {
 }
 
 // Requires both of kind kInt.
-SqlStatus RunFast(uint8_t op, int64_t x, int64_t y, Datum* out) {
+inline SqlStatus RunFast(uint8_t op, int64_t x, int64_t y, Datum* out) {
   int64_t v = 0;
   switch (op) {
     case kFastIntEq:
-      *out = Datum::Bool(x == y);
+      out->SetBool(x == y);
       return {};
     case kFastIntNe:
-      *out = Datum::Bool(x != y);
+      out->SetBool(x != y);
       return {};
     case kFastIntLt:
-      *out = Datum::Bool(x < y);
+      out->SetBool(x < y);
       return {};
     case kFastIntLe:
-      *out = Datum::Bool(x <= y);
+      out->SetBool(x <= y);
       return {};
     case kFastIntGt:
-      *out = Datum::Bool(x > y);
+      out->SetBool(x > y);
       return {};
     case kFastIntGe:
-      *out = Datum::Bool(x >= y);
+      out->SetBool(x >= y);
       return {};
     case kFastInt4Add:
     case kFastInt4Sub:
@@ -55,7 +55,7 @@ SqlStatus RunFast(uint8_t op, int64_t x, int64_t y, Datum* out) {
     default:
       return InternalError("unknown inlined function");
   }
-  *out = Datum::Int(v);
+  out->SetInt(v);
   return {};
 }
 
@@ -64,12 +64,12 @@ SqlStatus RunBody(const Expr& e, EvalContext& context, const Datum* args, size_t
   if (f.strict) {
     for (size_t i = 0; i < n; ++i) {
       if (args[i].is_null()) {
-        *out = Datum();
+        out->SetNull();
         return {};
       }
     }
   }
-  *out = Datum();
+  out->SetNull();
   CallInfo call{context, f, e.args, e.type, e.input_collation.get()};
   return f.body(call, args, n, out);
 }
@@ -77,7 +77,7 @@ SqlStatus RunBody(const Expr& e, EvalContext& context, const Datum* args, size_t
 // Calls a function with the elements of its VARIADIC array as separate arguments.
 SqlStatus RunVariadic(const Expr& e, EvalContext& context, const Datum* args, Datum* out) {
   const size_t fixed = e.args.size() - 1;
-  *out = Datum();
+  out->SetNull();
   std::vector<Datum> values(args, args + fixed);
   if (!args[fixed].is_null()) {
     const std::vector<Datum>& more = args[fixed].array_value().elements;
@@ -115,7 +115,7 @@ inline const Datum* LeafValue(const Expr& e, const EvalContext& context, const D
   }
   for (size_t i = 0; i < n; ++i) {
     if (const Datum* leaf = LeafValue(*e.args[i], context, row)) {
-      args[i] = *leaf;
+      args[i].Alias(*leaf);
     } else {
       SQL_RETURN_IF_ERROR(EvalInto(*e.args[i], context, row, &args[i]));
     }
@@ -124,26 +124,29 @@ inline const Datum* LeafValue(const Expr& e, const EvalContext& context, const D
 }
 
 // The operator of e over two values. A strict operator: null if either is.
-SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left, const Datum& right,
+inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left, const Datum& right,
                   Datum* out) {
   if (e.function->fast != kFastNone && left.kind() == DatumKind::kInt &&
       right.kind() == DatumKind::kInt) {
     return RunFast(e.function->fast, left.int_value(), right.int_value(), out);
   }
-  const Datum args[2] = {left, right};
+  Datum args[2];
+  args[0].Alias(left);
+  args[1].Alias(right);
   return RunBody(e, context, args, 2, out);
 }
 
 // Calls a function that has an inlined form, without copying operands that are leaves.
 [[gnu::noinline]] SqlStatus EvalFastCall(const Expr& e, EvalContext& context, const Datum* row,
                                          Datum* out) {
+  const Datum* const left = LeafValue(*e.args[0], context, row);
+  const Datum* const right = LeafValue(*e.args[1], context, row);
+  if (left != nullptr && right != nullptr) return Compare(e, context, *left, *right, out);
   Datum computed[2];
   const Datum* operands[2];
   for (size_t i = 0; i < 2; ++i) {
     // A sub-select may set parameters, so the left one is copied if code runs before it is used.
-    operands[i] = i == 0 && LeafValue(*e.args[1], context, row) == nullptr
-                      ? nullptr
-                      : LeafValue(*e.args[i], context, row);
+    operands[i] = i == 0 ? nullptr : right;
     if (operands[i] != nullptr) continue;
     SQL_RETURN_IF_ERROR(EvalInto(*e.args[i], context, row, &computed[i]));
     operands[i] = &computed[i];
@@ -151,7 +154,7 @@ SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left, const 
   return Compare(e, context, *operands[0], *operands[1], out);
 }
 
-SqlStatus EvalJunction(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalJunction(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   const bool stop = e.kind == ExprKind::kOr;  // the value that decides
   bool unknown = false;
   for (const ExprPtr& arg : e.args) {
@@ -168,7 +171,7 @@ SqlStatus EvalJunction(const Expr& e, EvalContext& context, const Datum* row, Da
   return {};
 }
 
-SqlStatus EvalBooleanTest(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalBooleanTest(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum v;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &v));
   bool holds = false;
@@ -187,7 +190,7 @@ SqlStatus EvalBooleanTest(const Expr& e, EvalContext& context, const Datum* row,
   return {};
 }
 
-SqlStatus EvalDistinct(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalDistinct(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum left, right;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &left));
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[1], context, row, &right));
@@ -201,7 +204,7 @@ SqlStatus EvalDistinct(const Expr& e, EvalContext& context, const Datum* row, Da
   return {};
 }
 
-SqlStatus EvalCase(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalCase(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   size_t i = 0;
   Datum tested;
   const Datum* const saved = context.case_value;
@@ -217,11 +220,11 @@ SqlStatus EvalCase(const Expr& e, EvalContext& context, const Datum* row, Datum*
     if (holds) return EvalInto(*e.args[i + 1], context, row, out);
   }
   if (i < e.args.size()) return EvalInto(*e.args[i], context, row, out);
-  *out = Datum();
+  out->SetNull();
   return {};
 }
 
-SqlStatus EvalMinMax(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalMinMax(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum best;
   for (const ExprPtr& arg : e.args) {
     Datum value;
@@ -301,7 +304,7 @@ Datum FindAmongItems(const Expr& e, const Datum& sorted, const Datum& left) {
   return Datum::Bool(found != (e.negated || e.all));
 }
 
-SqlStatus EvalInList(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalInList(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum left;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &left));
   if (!e.value.is_null()) {
@@ -324,7 +327,7 @@ SqlStatus EvalInList(const Expr& e, EvalContext& context, const Datum* row, Datu
   return {};
 }
 
-SqlStatus EvalAnyAll(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalAnyAll(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum left, array;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &left));
   if (!e.value.is_null()) {
@@ -332,7 +335,7 @@ SqlStatus EvalAnyAll(const Expr& e, EvalContext& context, const Datum* row, Datu
     return {};
   }
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[1], context, row, &array));
-  *out = Datum();
+  out->SetNull();
   if (array.is_null()) return {};
   if (const Datum sorted = SortedItemsOfRepeated(e, context, array); !sorted.is_null()) {
     *out = FindAmongItems(e, sorted, left);
@@ -368,10 +371,10 @@ SqlResult<Datum> ConvertByText(const Expr& e, EvalContext& context, const Datum&
 }
 
 // Evaluates kArrayCast and kIoCast. A literal or a parameter is converted once a statement.
-SqlStatus EvalConversion(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalConversion(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum value;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &value));
-  *out = Datum();
+  out->SetNull();
   if (value.is_null()) return {};
   const Expr* source = &e;
   while (source->args.size() == 1 || source->kind == ExprKind::kArrayCast)
@@ -387,7 +390,7 @@ SqlStatus EvalConversion(const Expr& e, EvalContext& context, const Datum* row, 
   return {};
 }
 
-SqlStatus EvalIsNull(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalIsNull(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum value;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &value));
   const auto holds = [&e](const Datum& each) { return each.is_null() != e.negated; };
@@ -400,25 +403,25 @@ SqlStatus EvalIsNull(const Expr& e, EvalContext& context, const Datum* row, Datu
   return {};
 }
 
-SqlStatus EvalNullIf(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalNullIf(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   Datum right, equal;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, out));
   if (out->is_null()) return {};
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[1], context, row, &right));
   if (right.is_null()) return {};
   SQL_RETURN_IF_ERROR(Compare(e, context, *out, right, &equal));
-  if (equal.is_true()) *out = Datum();
+  if (equal.is_true()) out->SetNull();
   return {};
 }
 
-SqlStatus EvalTypmod(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalTypmod(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, out));
   if (out->is_null()) return {};
   SQL_ASSIGN_OR_RETURN(*out, ApplyTypmod(e.type, std::move(*out), e.explicit_cast));
   return {};
 }
 
-SqlStatus EvalParam(const Expr& e, EvalContext& context, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalParam(const Expr& e, EvalContext& context, Datum* out) {
   if (context.params == nullptr || e.slot >= context.params->size()) {
     return SqlStatus("42P02", "there is no parameter $" + std::to_string(e.slot + 1));
   }
@@ -514,7 +517,7 @@ SqlStatus CompareSubplanRow(const Expr& subplan, EvalContext& context, const Dat
   *out = Datum::Bool(op == "=" || op == "<=" || op == ">=");  // if all pairs are equal
   for (size_t i = 0; i < subplan.args.size(); ++i) {
     if (left[i].is_null() || right[i].is_null()) {
-      *out = Datum();
+      out->SetNull();
       if (ordering) return {};
       continue;
     }
@@ -533,6 +536,14 @@ SqlStatus CompareSubplanRow(const Expr& subplan, EvalContext& context, const Dat
 }
 
 SqlStatus EvalPredicate(const Expr& expr, EvalContext& context, const Datum* row, bool* out) {
+  if (expr.kind == ExprKind::kAnd) {
+    // As in PostgreSQL's lists of conditions, NULL ends the test as FALSE does.
+    *out = true;
+    for (size_t i = 0; *out && i < expr.args.size(); ++i) {
+      SQL_RETURN_IF_ERROR(EvalPredicate(*expr.args[i], context, row, out));
+    }
+    return {};
+  }
   Datum value;
   SQL_RETURN_IF_ERROR(EvalInto(expr, context, row, &value));
   *out = value.is_true();

@@ -59,7 +59,11 @@ SqlResult<int> RecordOrder(const CallInfo& call, const Type& type, const Datum* 
 }
 
 SqlResult<int> OrderOfArguments(const CallInfo& call, const Datum* a) {
-  const Type declared{call.function.args[0], -1};
+  const TypeOid left = call.function.args[0];
+  if (left == kNumeric || left == kFloat8 || (left == kText && IsBytewise(call.collation))) {
+    if (a[0].kind() == a[1].kind()) return CompareDatums(a[0], a[1]);
+  }
+  const Type declared{left, -1};
   if (a[0].kind() == DatumKind::kString && call.collation != nullptr) {
     return CompareText(call.collation, SignificantText(declared, a[0]),
                        SignificantText(declared, a[1]));

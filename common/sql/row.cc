@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include "common/sql/arrays.h"
+#include "common/sql/numbers/small_numeric.h"
 #include "common/sql/numeric.h"
 
 namespace borealis::sql {
@@ -122,6 +124,92 @@ bool SkipValue(uint8_t form, ByteReader* in) {
   }
 }
 
+inline bool IsValidNumeric(ByteView bytes) {
+  int64_t units = 0;
+  int scale = 0;
+  if (ReadShortNumeric(bytes, &units, &scale)) return true;
+  Numeric checked;
+  return Numeric::Decode(bytes, &checked);
+}
+
+// Reads a varint at *at, and advances. Returns false if there is none before `end`.
+[[gnu::always_inline]] inline bool ReadVarintAt(const char** at, const char* end, uint64_t* out) {
+  uint64_t value = 0;
+  for (int shift = 0; shift < 64 && *at != end; shift += 7) {
+    const auto byte = static_cast<uint8_t>(*(*at)++);
+    value |= uint64_t{byte & 0x7fu} << shift;
+    if (byte < 0x80) {
+      *out = value;
+      return shift < 63 || byte <= 1;
+    }
+  }
+  return false;
+}
+
+// The same for a number that mostly has one byte.
+[[gnu::always_inline]] inline bool ReadSmallAt(const char** at, const char* end, uint64_t* out) {
+  if (*at == end || (**at & 0x80) != 0) [[unlikely]] {
+    return ReadVarintAt(at, end, out);
+  }
+  *out = static_cast<uint8_t>(*(*at)++);
+  return true;
+}
+
+// The same without a branch on the length, which differs from row to row and would be
+// mispredicted. `last` is the last address at which the row has eight bytes.
+[[gnu::always_inline]] inline bool ReadIntegerAt(const char** at, const char* end,
+                                                 const char* last, uint64_t* out) {
+  if (last == nullptr || *at == end) return ReadVarintAt(at, end, out);
+  const char* const from = std::min(*at, last);
+  uint64_t word = GetU64(from) >> (8 * (*at - from));
+  const uint64_t ends = ~word & 0x8080808080808080ull;
+  if (ends == 0) return ReadVarintAt(at, end, out);
+  const ptrdiff_t length = __builtin_ctzll(ends) / 8 + 1;
+  if (length > end - *at) return false;
+  *at += length;
+  word &= (ends ^ (ends - 1)) & 0x7f7f7f7f7f7f7f7full;
+  word = (word & 0x007f007f007f007full) | (word & 0x7f007f007f007f00ull) >> 1;
+  word = (word & 0x00003fff00003fffull) | (word & 0x3fff00003fff0000ull) >> 2;
+  *out = (word & 0x000000000fffffffull) | (word & 0x0fffffff00000000ull) >> 4;
+  return true;
+}
+
+// Reads the value of a column into *out, or steps over it if that is null.
+template <bool kBorrow>
+[[gnu::always_inline]] inline bool ReadValueAt(uint64_t form, DatumKind kind, const char** at,
+                                               const char* end, const char* last, Datum* out) {
+  uint64_t number = 0;
+  if (form == kFormInt) {
+    if (!ReadIntegerAt(at, end, last, &number)) return false;
+    if (out != nullptr) out->SetInt(UnZigZag(number));
+    return out == nullptr || kind == DatumKind::kInt;
+  }
+  if (form >= kFormString && form <= kFormArray) {
+    if (!ReadSmallAt(at, end, &number) || number > static_cast<uint64_t>(end - *at)) return false;
+    const ByteView bytes(*at, number);
+    *at += number;
+    if (out == nullptr) return true;
+    const bool fits = form == kFormString ? kind == DatumKind::kString
+                                          : form == kFormNumeric && kind == DatumKind::kNumeric &&
+                                                IsValidNumeric(bytes);
+    if (!fits) return false;
+    if constexpr (kBorrow) {
+      out->Borrow(kind, bytes);
+    } else {
+      *out = form == kFormString ? Datum::String(bytes) : Datum::EncodedNumeric(bytes);
+    }
+    return true;
+  }
+  if (form == kFormDouble) {
+    if (end - *at < 8) return false;
+    if (out != nullptr) out->SetDouble(std::bit_cast<double>(GetU64(*at)));
+    *at += 8;
+    return out == nullptr || kind == DatumKind::kDouble;
+  }
+  if (out != nullptr) out->SetBool(form == kFormTrue);
+  return form <= kFormTrue && (out == nullptr || kind == DatumKind::kBool);
+}
+
 bool TakeDatum(ByteReader* in, Datum* out, int depth);
 
 bool TakeArray(ByteView body, Datum* out, int depth) {
@@ -179,8 +267,7 @@ bool TakeValue(uint8_t form, ByteReader* in, Datum* out, int depth = 0) {
     }
     case kFormNumeric: {
       const ByteView bytes = in->Take(in->Varint());
-      Numeric checked;
-      if (!in->ok() || !Numeric::Decode(bytes, &checked)) return false;
+      if (!in->ok() || !IsValidNumeric(bytes)) return false;
       *out = Datum::EncodedNumeric(bytes);
       return true;
     }
@@ -218,14 +305,18 @@ Status CheckFormat(ByteReader* in) {
 
 void EncodeRow(uint32_t schema_version, std::span<const RowColumn> columns, const Datum* values,
                Bytes* out) {
-  PutU8(out, kRowFormat);
-  PutVarint(out, schema_version);
-  size_t count = 0;
+  constexpr size_t kValueBytes = 12;  // with its head, unless it is long
+  size_t count = 0, bytes = kValueBytes;
   bool sorted = true;
   for (size_t i = 0; i < columns.size(); ++i) {
     if (!values[i].is_null()) ++count;
     if (i > 0 && columns[i].id < columns[i - 1].id) sorted = false;
+    bytes += values[i].kind() == DatumKind::kString ? 4 + values[i].string_value().size()
+                                                    : kValueBytes;
   }
+  if (out->empty()) out->reserve(bytes);
+  PutU8(out, kRowFormat);
+  PutVarint(out, schema_version);
   PutVarint(out, count);
   const auto put = [&](size_t i) {
     if (values[i].is_null()) return;
@@ -256,7 +347,45 @@ RowDecoder::RowDecoder(std::span<const RowColumn> wanted, std::span<const uint32
             [](const Wanted& a, const Wanted& b) { return a.id < b.id; });
 }
 
+template <bool kBorrow>
+bool RowDecoder::ReadCommon(ByteView row, Datum* out) const {
+  if (row.empty() || row[0] != kRowFormat) return false;
+  const char* at = row.data() + 1;
+  const char* const end = row.data() + row.size();
+  const char* const last = row.size() >= 8 ? end - 8 : nullptr;
+  uint64_t version = 0, count = 0;
+  if (!ReadSmallAt(&at, end, &version) || !ReadSmallAt(&at, end, &count)) return false;
+  if (count > static_cast<uint64_t>(end - at)) return false;
+  const Wanted* next = by_id_.data();
+  const Wanted* const stop = next + by_id_.size();
+  for (uint64_t previous = 0; count > 0 && next != stop; --count) {
+    uint64_t head = 0;
+    if (!ReadSmallAt(&at, end, &head) || head >> 3 <= previous) return false;
+    previous = head >> 3;
+    while (next != stop && next->id < previous) out[next++->slot].SetNull();
+    if (next == stop) break;
+    if (next->id != previous) {
+      if (!ReadValueAt<kBorrow>(head & 7, next->kind, &at, end, last, nullptr)) return false;
+      continue;
+    }
+    if (!ReadValueAt<kBorrow>(head & 7, next->kind, &at, end, last, &out[next->slot])) return false;
+    ++next;
+  }
+  for (; next != stop; ++next) out[next->slot].SetNull();
+  if (version >= newest_added_) return true;
+  for (const Missing& column : missing_) {
+    if (version < column.added) out[column.slot] = column.value;
+  }
+  return true;
+}
+
 Status RowDecoder::Decode(ByteView row, Datum* out) const {
+  return ReadCommon<false>(row, out) ? Status::Ok() : ReadAny(row, out);
+}
+
+template bool RowDecoder::ReadCommon<true>(ByteView row, Datum* out) const;
+
+Status RowDecoder::ReadAny(ByteView row, Datum* out) const {
   ByteReader in(row);
   RETURN_IF_ERROR(CheckFormat(&in));
   const uint64_t version = in.Varint();

@@ -39,6 +39,12 @@ class RowDecoder {
   explicit RowDecoder(std::span<const RowColumn> wanted, std::span<const uint32_t> slots = {});
   // Absent columns become null. kCorruption, kUnsupported (a newer format).
   Status Decode(ByteView row, Datum* out) const;
+  // Does the same, but strings and numerics borrow from `row` (datum.h).
+  Status BorrowValues(ByteView row, Datum* out) const {
+    return TryBorrowed(row, out) ? Status() : ReadAny(row, out);
+  }
+  // For tight loops: does the same for the common kinds of row. After false, call Decode().
+  bool TryBorrowed(ByteView row, Datum* out) const { return ReadCommon<true>(row, out); }
   size_t wanted() const { return by_id_.size(); }
 
  private:
@@ -52,6 +58,11 @@ class RowDecoder {
     uint32_t added;
     Datum value;
   };
+  // Handles valid rows whose wanted columns are no arrays or records. Returns false for any other.
+  template <bool kBorrow>
+  bool ReadCommon(ByteView row, Datum* out) const;
+  Status ReadAny(ByteView row, Datum* out) const;
+
   std::vector<Wanted> by_id_;
   std::vector<Missing> missing_;
   uint32_t newest_added_ = 0;  // of missing_

@@ -17,6 +17,11 @@ class CountState final : public AggregateState {
     count_ += SameState(this, later).count_;
     return {};
   }
+  SqlStatus MergeSaved(const Datum& saved) override {
+    if (saved.kind() != DatumKind::kInt) return InternalError("a saved count is no integer");
+    count_ += saved.int_value();
+    return {};
+  }
   SqlResult<Datum> Finish() override { return Datum::Int(count_); }
 
  private:
@@ -34,6 +39,10 @@ class FoldState : public AggregateState {
     return {};
   }
   SqlStatus Merge(const AggregateState& later) final { return Add(&SameState(this, later).value_); }
+  SqlStatus MergeSaved(const Datum& saved) final {
+    if (saved.is_null() || value_.is_null() || saved.kind() == value_.kind()) return Add(&saved);
+    return InternalError("the saved state of an aggregate has the wrong type");
+  }
   SqlResult<Datum> Finish() final { return value_; }
   size_t memory_bytes() const final { return 64 + value_.memory_bytes(); }
 
@@ -50,6 +59,10 @@ class ExtremeState final : public FoldState {
  private:
   // Of equal values, such as 1.0 and 1.00, the last is kept, but of char(n) the first.
   SqlStatus Combine(const Datum& next, Datum* value) const override {
+    if (next.kind() == DatumKind::kInt && value->kind() == DatumKind::kInt) {
+      if (max_ == (next.int_value() > value->int_value())) value->SetInt(next.int_value());
+      return {};
+    }
     const int order = CompareTyped(type_, next, *value);
     if (order == 0 ? type_.oid != oid::kBpchar : max_ == (order > 0)) *value = next;
     return {};
@@ -97,6 +110,7 @@ void RegisterBooleanTransitions(RegistryBuilder* b) {
 
 void AddGeneralAggregates(AggregateTable* table) {
   using namespace oid;
+  const size_t first = table->aggregates.size();
   table->Add<CountState, true>("count", {}, kInt8);
   table->Add<CountState, false>("count", {kAny}, kInt8);
   for (const TypeOid type :
@@ -119,6 +133,7 @@ void AddGeneralAggregates(AggregateTable* table) {
     table->Add<BitwiseState, '|'>("bit_or", {type}, type);
     table->Add<BitwiseState, '#'>("bit_xor", {type}, type);
   }
+  for (size_t i = first; i < table->aggregates.size(); ++i) table->aggregates[i].partial = true;
 }
 
 }  // namespace borealis::sql

@@ -180,6 +180,15 @@ class ExactMomentsState final : public AggregateState {
     return Include(other.count_, other.sum_, other.squares_);
   }
 
+  SqlResult<Datum> Save() override {
+    return Datum::Record(nullptr, {Datum::Int(count_), Datum::Of(sum_), Datum::Of(squares_)});
+  }
+
+  SqlStatus MergeSaved(const Datum& saved) override {
+    SQL_ASSIGN_OR_RETURN(const Datum* fields, SavedSums(saved, 2));
+    return Include(fields[0].int_value(), fields[1].numeric_value(), fields[2].numeric_value());
+  }
+
   SqlResult<Datum> Finish() override {
     const int64_t degrees = IsOfSample(statistic_) ? count_ - 1 : count_;
     if (degrees < 1) return Datum();
@@ -226,7 +235,7 @@ template <Statistic kStatistic>
 void AddSpread(std::string_view name, AggregateTable* table) {
   using namespace oid;
   for (const TypeOid type : {kInt2, kInt4, kInt8, kNumeric}) {
-    table->Add<ExactMomentsState, kStatistic>(name, {type}, kNumeric);
+    table->Add<ExactMomentsState, kStatistic>(name, {type}, kNumeric).partial = true;
   }
   for (const TypeOid type : {kFloat4, kFloat8}) {
     table->Add<FloatMomentsState, kStatistic>(name, {type}, kFloat8);

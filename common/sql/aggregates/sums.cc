@@ -1,4 +1,5 @@
 // sum and avg, except for avg of floating-point numbers (statistics.cc).
+#include <algorithm>
 #include <cmath>
 
 #include "common/sql/aggregates/table.h"
@@ -22,11 +23,26 @@ class ExactSumState final : public AggregateState {
       small_.units += args[0].int_value();  // an overflow would take 2^64 rows
       return {};
     }
-    std::optional<SmallNumeric> sum = SmallNumeric::Of(args[0]);
-    if (sum) sum = SmallNumeric::Add(small_, *sum);
-    if (!sum) return AddLarge(args[0].numeric_value());
-    small_ = *sum;
+    int64_t units = 0;
+    int scale = 0;
+    __int128 sum = 0;
+    if (!ReadShortNumeric(args[0].encoded_numeric(), &units, &scale) || scale != small_.scale ||
+        __builtin_add_overflow(small_.units, __int128{units}, &sum)) {
+      return AddNumeric(args[0]);
+    }
+    small_.units = sum;
     return {};
+  }
+
+  SqlResult<Datum> Save() override {
+    SQL_ASSIGN_OR_RETURN(const Numeric total, Total());
+    return Datum::Record(nullptr, {Datum::Int(count_), Datum::Of(total)});
+  }
+
+  SqlStatus MergeSaved(const Datum& saved) override {
+    SQL_ASSIGN_OR_RETURN(const Datum* fields, SavedSums(saved, 1));
+    count_ += fields[0].int_value();
+    return AddNumeric(fields[1]);
   }
 
   SqlStatus Merge(const AggregateState& later) override {
@@ -38,6 +54,11 @@ class ExactSumState final : public AggregateState {
 
   SqlResult<Datum> Finish() override {
     if (count_ == 0) return Datum();
+    if (large_.is_zero() && large_.scale() == 0) {
+      if (result_ == SumResult::kNumeric) return small_.ToDatum();
+      const auto value = static_cast<int64_t>(small_.units);
+      if (result_ == SumResult::kBigint && value == small_.units) return Datum::Int(value);
+    }
     SQL_ASSIGN_OR_RETURN(Numeric total, Total());
     if (result_ == SumResult::kBigint) {
       SQL_ASSIGN_OR_RETURN(const int64_t value, total.ToInt64());
@@ -52,6 +73,13 @@ class ExactSumState final : public AggregateState {
  private:
   SqlResult<Numeric> Total() const {
     return Numeric::Add(large_, small_.ToDatum().numeric_value());
+  }
+  [[gnu::noinline]] SqlStatus AddNumeric(const Datum& value) {
+    std::optional<SmallNumeric> sum = SmallNumeric::Of(value);
+    if (sum) sum = SmallNumeric::Add(small_, *sum);
+    if (!sum) return AddLarge(value.numeric_value());
+    small_ = *sum;
+    return {};
   }
   SqlStatus AddLarge(const Numeric& value) {
     SQL_ASSIGN_OR_RETURN(large_, Numeric::Add(large_, value));
@@ -122,16 +150,28 @@ class OperatorSumState final : public AggregateState {
 
 }  // namespace
 
+SqlResult<const Datum*> SavedSums(const Datum& saved, size_t numerics) {
+  if (saved.kind() == DatumKind::kRecord) {
+    const std::vector<Datum>& fields = saved.record_value().fields;
+    const auto is_numeric = [](const Datum& field) { return field.kind() == DatumKind::kNumeric; };
+    if (fields.size() == numerics + 1 && fields[0].kind() == DatumKind::kInt &&
+        std::all_of(fields.begin() + 1, fields.end(), is_numeric)) {
+      return fields.data();
+    }
+  }
+  return InternalError("the saved state of an aggregate is malformed");
+}
+
 void AddSummingAggregates(AggregateTable* table) {
   using namespace oid;
   for (const TypeOid type : {kInt2, kInt4}) {
-    table->Add<ExactSumState, SumResult::kBigint>("sum", {type}, kInt8);
+    table->Add<ExactSumState, SumResult::kBigint>("sum", {type}, kInt8).partial = true;
   }
   for (const TypeOid type : {kInt8, kNumeric}) {
-    table->Add<ExactSumState, SumResult::kNumeric>("sum", {type}, kNumeric);
+    table->Add<ExactSumState, SumResult::kNumeric>("sum", {type}, kNumeric).partial = true;
   }
   for (const TypeOid type : {kInt2, kInt4, kInt8, kNumeric}) {
-    table->Add<ExactSumState, SumResult::kAverage>("avg", {type}, kNumeric);
+    table->Add<ExactSumState, SumResult::kAverage>("avg", {type}, kNumeric).partial = true;
   }
   table->Add<FloatSumState, true>("sum", {kFloat4}, kFloat4);
   table->Add<FloatSumState, false>("sum", {kFloat8}, kFloat8);

@@ -27,10 +27,21 @@ class AggregateTable {
         return std::make_unique<State>(setup, kArgs...);
       }
     };
+    aggregate.add_rows = AddRows<State>;
     return aggregate;
   }
 
   std::vector<Aggregate> aggregates;
+
+ private:
+  template <typename State>
+  static SqlStatus AddRows(AggregateState* const* states, const Datum* const* rows, size_t offset,
+                           size_t count) {
+    for (size_t i = 0; i < count; ++i) {
+      SQL_RETURN_IF_ERROR(static_cast<State*>(states[i])->Add(rows[i] + offset));
+    }
+    return {};
+  }
 };
 
 void AddGeneralAggregates(AggregateTable* table);      // general.cc
@@ -45,6 +56,9 @@ template <typename State>
 const State& SameState(const State*, const AggregateState& other) {
   return static_cast<const State&>(other);
 }
+
+// Returns the fields of a saved state, which must be a count followed by `numerics` numerics.
+SqlResult<const Datum*> SavedSums(const Datum& saved, size_t numerics);
 
 // Applies the built-in operator on exactly these types, which must exist, to two values.
 SqlResult<Datum> ApplyBuiltinOperator(std::string_view op, TypeOid left_type, const Datum& left,

@@ -1,16 +1,13 @@
 #include "common/sql/numbers/small_numeric.h"
 
+#include <algorithm>
+#include <charconv>
+
 #include "common/base/bytes.h"
 #include "common/sql/numeric.h"
 
 namespace borealis::sql {
 namespace {
-
-// The encoded form (docs/formats/rows.md): flags, the scale as a varint, and limbs in base 10^9.
-constexpr uint32_t kSmallLimbBase = 1000000000;
-constexpr char kSmallNegative = 4;
-constexpr size_t kSmallHeaderBytes = 2;
-constexpr int kSmallScaleMax = 63;
 
 bool RaiseScale(int scale, SmallNumeric* value) {
   for (; value->scale < scale; ++value->scale) {
@@ -74,7 +71,65 @@ Datum SmallNumeric::ToDatum() const {
   return Datum::EncodedNumeric({bytes, size});
 }
 
+std::optional<SmallNumeric> SmallNumeric::Fitted(int precision, int to_scale) const {
+  constexpr int kDigitsMax = 37;  // of a power of ten that can be doubled
+  const auto power_of_ten = [](int exponent) {
+    __int128 power = 1;
+    while (exponent-- > 0) power *= 10;
+    return power;
+  };
+  if (to_scale < 0 || to_scale > kSmallScaleMax || scale - to_scale > kDigitsMax) return {};
+  SmallNumeric fitted = *this;
+  if (!RaiseScale(to_scale, &fitted)) return {};
+  if (scale > to_scale) {
+    const __int128 divisor = power_of_ten(scale - to_scale), twice_rest = units % divisor * 2;
+    fitted.units = units / divisor + (twice_rest >= divisor) - (twice_rest <= -divisor);
+    fitted.scale = to_scale;
+  }
+  const __int128 limit = power_of_ten(std::min(precision, kDigitsMax));
+  if (fitted.units >= limit || fitted.units <= -limit) return {};
+  return fitted;
+}
+
+void SmallNumeric::AppendText(std::string* out) const {
+  if (units > INT64_MAX || units < -INT64_MAX) {
+    *out += ToDatum().numeric_value().ToString();
+    return;
+  }
+  char buffer[20];
+  const auto magnitude = static_cast<uint64_t>(units < 0 ? -units : units);
+  const std::string_view digits(buffer, std::to_chars(buffer, std::end(buffer), magnitude).ptr);
+  const auto fraction = static_cast<size_t>(scale);
+  const size_t whole = digits.size() - std::min(digits.size(), fraction);
+  if (units < 0) *out += '-';
+  *out += whole == 0 ? std::string_view("0") : digits.substr(0, whole);
+  if (fraction == 0) return;
+  *out += '.';
+  out->append(fraction - (digits.size() - whole), '0');
+  *out += digits.substr(whole);
+}
+
+uint64_t HashNumericDatum(const Datum& numeric) {
+  int64_t units = 0;
+  int scale = 0;
+  if (!ReadShortNumeric(numeric.encoded_numeric(), &units, &scale)) {
+    // Without its trailing zeros it may be short, and so equal to a short one.
+    const Numeric normalized = numeric.numeric_value().Normalized();
+    if (!ReadShortNumeric(Datum::Of(normalized).encoded_numeric(), &units, &scale)) {
+      return normalized.Hash();
+    }
+  }
+  for (; scale > 0 && units % 10 == 0; --scale) units /= 10;
+  return static_cast<uint64_t>(units) * (kSmallScaleMax + 1) + static_cast<uint64_t>(scale);
+}
+
 int CompareNumericDatums(const Datum& a, const Datum& b) {
+  int64_t left = 0, right = 0;
+  int left_scale = 0, right_scale = 0;
+  if (ReadShortNumeric(a.encoded_numeric(), &left, &left_scale) &&
+      ReadShortNumeric(b.encoded_numeric(), &right, &right_scale) && left_scale == right_scale) {
+    return left < right ? -1 : left > right ? 1 : 0;
+  }
   std::optional<SmallNumeric> x = SmallNumeric::Of(a), y = SmallNumeric::Of(b);
   if (x && y && AlignScales(&*x, &*y))
     return x->units < y->units ? -1 : x->units > y->units ? 1 : 0;

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "common/sql/numbers/small_numeric.h"
 #include "common/sql/numeric.h"
 #include "common/sql/types/core_types.h"
 
@@ -123,6 +124,7 @@ void DefineAsNumeric(TypeInfo* info) {
     return NumericDatum(Numeric::Parse(text));
   };
   info->output = [](const Type&, const Datum& value, std::string* out, const IoContext&) {
+    if (const auto small = SmallNumeric::Of(value)) return small->AppendText(out);
     *out += value.numeric_value().ToString();
   };
   info->receive = [](const Type&, std::string_view bytes, const IoContext&) {
@@ -138,7 +140,10 @@ void DefineAsNumeric(TypeInfo* info) {
            std::to_string(TypmodScale(typmod)) + ")";
   };
   // NOLINTNEXTLINE(performance-unnecessary-value-param): TypeInfo fixes the signature.
-  info->apply_typmod = [](const Type& type, Datum value, bool) {
+  info->apply_typmod = [](const Type& type, Datum value, bool) -> SqlResult<Datum> {
+    std::optional<SmallNumeric> small = type.typmod < 4 ? std::nullopt : SmallNumeric::Of(value);
+    if (small) small = small->Fitted(TypmodPrecision(type.typmod), TypmodScale(type.typmod));
+    if (small) return small->ToDatum();
     return NumericDatum(value.numeric_value().ApplyTypmod(type.typmod));
   };
 }
