@@ -68,6 +68,8 @@ enum class FrameType : uint8_t {
   kHistoryReply = 64,
   kHold = 65,
   kHoldReply = 66,
+  kFragment = 77,  // common/fragment/fragment.h
+  kFragmentReply = 78,
   // leases.h; one way each
   kLeaseMessage = 71,
   kLeaseNotice = 72,

@@ -245,6 +245,9 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   auto scrub_rate = registry.Size(Named("scrub-bytes-per-second", "At which that is done."),
                                   10 << 20, 64 << 10, int64_t{1} << 40);
   auto readers = registry.Int(Named("reader-threads", "Threads that run reads."), 2, 1, 256);
+  auto fragments = registry.Int(
+      Named("parallel-query-threads", "Low-priority threads for Parallel Query; 0 refuses it."), 2,
+      0, 256);
   auto level = registry.Enum(Named("log-level", "Least level that is logged."), "info",
                              {"debug", "info", "warning", "error"});
   const HistoryFlags history(registry);
@@ -294,6 +297,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   flags.admin_listen = *admin;
   flags.http_listen = *http;
   flags.reader_threads = static_cast<int>(*readers);
+  flags.parallel_query_threads = static_cast<int>(*fragments);
   flags.chaos_enabled = *chaos;
   flags.scrub_interval = *scrub_interval;
   flags.scrub_bytes_per_second = static_cast<uint64_t>(*scrub_rate);

@@ -17,6 +17,7 @@ struct Flags {
   std::string admin_listen;
   std::string http_listen;
   int reader_threads = 2;
+  int parallel_query_threads = 2;
   bool chaos_enabled = false;
   env::Duration scrub_interval{0};
   uint64_t scrub_bytes_per_second = 0;

@@ -23,6 +23,7 @@
 #include "storage-node/main/flags.h"
 #include "storage-node/main/planted_bug.h"
 #include "storage-node/mvcc/rocks_store.h"
+#include "storage-node/pushdown/pushdown.h"
 #include "storage-node/replica/scrubber.h"
 #include "storage-node/replica/seed.h"
 #include "storage-node/replica/snapshot_install.h"
@@ -189,6 +190,15 @@ Status AdoptOtherClustersData(const Flags& flags, const replica::Environment& en
   return replica::AdoptSeed(flags.replica, environment);
 }
 
+service::ServiceOptions ServiceOptionsOf(const Flags& flags, env::WorkerPool* fragment_threads) {
+  service::ServiceOptions options;
+  if (flags.parallel_query_threads > 0) options.fragment_threads = fragment_threads;
+  options.run_fragment = [](const mvcc::Store& store, ByteView payload) {
+    return pushdown::RunPiece(store, env::SystemClock(), payload);
+  };
+  return options;
+}
+
 // *again: to be called once more.
 Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   env::ExitOnShutdownSignals();  // as long as log and state are read
@@ -223,7 +233,9 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   }
   ASSIGN_OR_RETURN(const auto replica, std::move(opened));
   env::WorkerPool readers("reader", static_cast<size_t>(flags.reader_threads), 16384);
-  service::Service service(loop, *replica, readers, metrics, logger.Component("service"));
+  env::WorkerPool fragments("fragment", static_cast<size_t>(flags.parallel_query_threads), 256);
+  service::Service service(loop, *replica, readers, metrics, logger.Component("service"),
+                           ServiceOptionsOf(flags, &fragments));
   auto listening = Listen(tls.network(), flags, service);
   if (!listening.ok()) return TryAgain(listening.status());
   std::unique_ptr<rpc::ChannelServer> server = std::move(*listening);
@@ -288,6 +300,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   loop.Stop();
   const Status stopped = replica->Stop();
   readers.Stop();
+  fragments.Stop();
   signals.reset();
   return status.ok() ? stopped : status;
 }
@@ -298,6 +311,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
 int main(int argc, char** argv) {
   using namespace borealis;
   env::PrepareProcess();
+  pushdown::PrepareProcess();
   const storage_main::Flags flags = storage_main::ParseFlagsOrExit(argc, argv);
   const env::HeapTrimmer heap_trimmer;
   obs::LogSink sink;

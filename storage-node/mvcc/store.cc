@@ -18,12 +18,17 @@ Status CheckReadable(Version version, const ApplyState& applied) {
 
 bool PageFiller::Add(ByteView key, ByteView value) {
   const uint64_t size = key.size() + value.size();
-  if (page_->rows.size() >= std::max<uint32_t>(request_.rows_max, 1) ||
-      (!page_->rows.empty() && bytes_ + size > request_.bytes_max)) {
+  if (rows_ >= std::max<uint32_t>(request_.rows_max, 1) ||
+      (rows_ > 0 && bytes_ + size > request_.bytes_max)) {
     return EndBefore(key);
   }
   bytes_ += size;
-  page_->rows.push_back({Bytes(key), Bytes(value)});
+  ++rows_;
+  if (request_.sink != nullptr) {
+    request_.sink->Add(key, value);
+  } else {
+    page_->rows.push_back({Bytes(key), Bytes(value)});
+  }
   return true;
 }
 

@@ -92,6 +92,13 @@ struct Row {
   Bytes value;
 };
 
+// Takes the rows of a scan one by one. The views are valid during the call only.
+class RowSink {
+ public:
+  virtual ~RowSink() = default;
+  virtual void Add(ByteView key, ByteView value) = 0;
+};
+
 struct ScanRequest {
   ByteView start;  // inclusive
   ByteView end;    // exclusive; empty = no end
@@ -102,6 +109,7 @@ struct ScanRequest {
   // A page ends, be it empty, after about so many stored versions were looked at, be it that nobody
   // sees them; one counts once more for each kVersionStepBytes of its value.
   uint32_t steps_max = 20'000;
+  RowSink* sink = nullptr;  // if set, it gets the rows instead of the page
 };
 inline constexpr size_t kVersionStepBytes = 4096;
 
@@ -223,6 +231,7 @@ class PageFiller {
   const ScanRequest& request_;
   ScanPage* const page_;
   uint64_t steps_ = 0;
+  uint64_t rows_ = 0;
   uint64_t bytes_ = 0;
 };
 

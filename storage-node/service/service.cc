@@ -37,6 +37,7 @@ bool MaySend(rpc::Role role, FrameType type) {
     case FrameType::kCommitBatch:
     case FrameType::kReadIndex:
     case FrameType::kGet:
+    case FrameType::kFragment:
     case FrameType::kSubscribe:
     case FrameType::kAllocateIncarnation:
     case FrameType::kFenceIncarnation:
@@ -238,6 +239,9 @@ void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, Byt
     case FrameType::kGet:
     case FrameType::kScan:
       return OnRead(session, type, request_id, payload);
+    case FrameType::kFragment:
+      if (options_.fragment_threads == nullptr) break;
+      return OnRead(session, type, request_id, payload);
     case FrameType::kSubscribe:
       return OnSubscribe(session, request_id, payload);
     case FrameType::kAllocateIncarnation:
@@ -339,7 +343,9 @@ void Service::OnRead(Session& session, FrameType type, uint64_t request_id, Byte
 
 // Any thread.
 void Service::StartRead(const std::shared_ptr<ReadTask>& task) {
-  const Status submitted = readers_.Submit([this, alive = alive_, task] {
+  env::WorkerPool& threads =
+      task->type == FrameType::kFragment ? *options_.fragment_threads : readers_;
+  const Status submitted = threads.Submit([this, alive = alive_, task] {
     Reply reply = Read(*task);
     loop_.Post([alive, task, reply = std::move(reply)]() mutable {
       if (*alive != nullptr) (*alive)->FinishRead(task, std::move(reply));
@@ -368,6 +374,11 @@ void Service::FinishRead(const std::shared_ptr<ReadTask>& task, Reply reply) {
 }
 
 Service::Reply Service::Read(const ReadTask& task) const {
+  if (task.type == FrameType::kFragment) {
+    Result<Bytes> reply = options_.run_fragment(replica_.store(), task.payload);
+    return reply.ok() ? Reply{FrameType::kFragmentReply, std::move(*reply)}
+                      : ErrorOf(reply.status());
+  }
   return task.type == FrameType::kGet ? ReadKeys(task.payload) : ReadRange(task.payload);
 }
 

@@ -38,6 +38,10 @@ struct ServiceOptions {
   size_t unsent_bytes_max = 128u << 20;  // reads are refused on a connection with more
   size_t session_reads_max = 1024;       // the same, of reads that wait or run
   StreamHub::Options stream;
+  // Parallel Query: the threads that run fragments, which are borrowed as the readers are, and what
+  // answers a kFragment there. Without threads, fragments are refused.
+  env::WorkerPool* fragment_threads = nullptr;
+  std::function<Result<Bytes>(const mvcc::Store&, ByteView payload)> run_fragment;
 };
 
 // Loop thread only.

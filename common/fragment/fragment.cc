@@ -1,0 +1,227 @@
+#include "common/fragment/fragment.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/fragment/portable.h"
+#include "common/sql/functions.h"
+
+namespace borealis::fragment {
+namespace {
+
+using sql::ExprKind;
+
+// A node's kind is written as its position here, so this list may only grow.
+constexpr ExprKind kWrittenKinds[] = {
+    ExprKind::kConst,    ExprKind::kColumn, ExprKind::kCall,     ExprKind::kAnd,
+    ExprKind::kOr,       ExprKind::kNot,    ExprKind::kIsNull,   ExprKind::kBooleanTest,
+    ExprKind::kDistinct, ExprKind::kCase,   ExprKind::kCoalesce, ExprKind::kNullIf,
+    ExprKind::kGreatest, ExprKind::kLeast,  ExprKind::kInList,   ExprKind::kRelabel};
+constexpr size_t kColumnsMax = 2048, kCallsMax = 256, kRestKeysMax = 1024;
+constexpr uint8_t kAggregatesFlag = 1, kUnicodeFlag = 2;
+
+void PutExpr(const sql::Expr& node, Bytes* out) {
+  PutU8(out, static_cast<uint8_t>(std::ranges::find(kWrittenKinds, node.kind) - kWrittenKinds));
+  if (node.kind == ExprKind::kColumn) return PutVarint(out, node.slot);
+  PutU32(out, node.type.oid);
+  if (node.kind == ExprKind::kConst) return sql::EncodeDatum(node.value, out);
+  PutU8(out, static_cast<uint8_t>(static_cast<int>(node.test) * 2 + (node.negated ? 1 : 0)));
+  PutU32(out, node.function == nullptr ? 0 : node.function->oid);
+  PutVarint(out, node.args.size());
+  for (const sql::ExprPtr& arg : node.args) PutExpr(*arg, out);
+}
+
+void PutOptionalExpr(const sql::ExprPtr& node, Bytes* out) {
+  PutU8(out, node != nullptr ? 1 : 0);
+  if (node != nullptr) PutExpr(*node, out);
+}
+
+void PutExprs(const std::vector<sql::ExprPtr>& nodes, Bytes* out) {
+  PutVarint(out, nodes.size());
+  for (const sql::ExprPtr& node : nodes) PutExpr(*node, out);
+}
+
+// Each method returns false for input that is malformed or not portable.
+class FragmentReader {
+ public:
+  explicit FragmentReader(ByteView bytes) : in_(bytes) {}
+
+  bool Read(Fragment* out) {
+    const uint8_t flags = in_.U8();
+    out->aggregates = (flags & kAggregatesFlag) != 0;
+    out->unicode = (flags & kUnicodeFlag) != 0;
+    columns_ = &out->columns;
+    if (flags > (kAggregatesFlag | kUnicodeFlag) || !Columns() || !Condition(&out->filter)) {
+      return false;
+    }
+    if (!out->aggregates) return in_.done();
+    const auto opaque = [](const sql::ExprPtr& key) { return key->type.oid == kOpaque; };
+    if (!List(1, &out->keys) || std::ranges::any_of(out->keys, opaque)) return false;
+    const uint64_t calls = in_.Varint();
+    if (calls > kCallsMax) return false;
+    out->calls.resize(calls);
+    return std::ranges::all_of(out->calls, [this](Call& call) { return ReadCall(&call); }) &&
+           in_.done();
+  }
+
+ private:
+  bool Columns() {
+    const uint64_t count = in_.Varint();
+    if (count > kColumnsMax) return false;
+    for (uint32_t previous = 0; columns_->size() < count;) {
+      const uint32_t id = in_.U32();
+      sql::RowColumn& column = columns_->emplace_back();
+      column.id = ColumnId(id);
+      column.type = {in_.U32()};
+      column.added = in_.U32();
+      if (id <= std::exchange(previous, id) || PortableType(column.type) != column.type.oid ||
+          !sql::DecodeDatum(&in_, &column.missing).ok() ||
+          !IsPortableValue(column.type.oid, column.missing)) {
+        return false;
+      }
+    }
+    return in_.ok();
+  }
+
+  bool ReadCall(Call* call) {
+    const uint32_t id = in_.U32();
+    const auto all = sql::AllAggregates();
+    const auto found = std::ranges::find(all, id, &sql::Aggregate::oid);
+    if (found != all.end()) call->aggregate = &*found;
+    return List(1, &call->args) && Condition(&call->filter) && IsPortableCall(*call);
+  }
+
+  bool Condition(sql::ExprPtr* out) {
+    const uint8_t present = in_.U8();
+    return present == 0 || (present == 1 && Node(1, out) && (*out)->type.oid == sql::oid::kBool);
+  }
+
+  bool List(int depth, std::vector<sql::ExprPtr>* out) {
+    for (const uint64_t count = in_.Varint(); out->size() < count;) {
+      if (!Node(depth, &out->emplace_back())) return false;
+    }
+    return in_.ok();
+  }
+
+  bool Node(int depth, sql::ExprPtr* out) {
+    const uint8_t kind = in_.U8();
+    if (!in_.ok() || kind >= std::size(kWrittenKinds) || depth > kDepthMax || ++nodes_ > kNodesMax) {
+      return false;
+    }
+    *out = std::make_unique<sql::Expr>(kWrittenKinds[kind]);
+    sql::Expr& node = **out;
+    if (node.kind == ExprKind::kColumn) {
+      const uint64_t slot = in_.Varint();
+      if (slot >= columns_->size()) return false;
+      node.slot = static_cast<uint32_t>(slot);
+      node.type = (*columns_)[slot].type;
+      return true;
+    }
+    node.type = {in_.U32()};
+    if (node.kind == ExprKind::kConst) {
+      return sql::DecodeDatum(&in_, &node.value).ok() && IsPortableNode(node);
+    }
+    const uint8_t flags = in_.U8();
+    if (flags / 2 > static_cast<int>(sql::BooleanTest::kUnknown)) return false;
+    node.negated = flags % 2 != 0;
+    node.test = static_cast<sql::BooleanTest>(flags / 2);
+    node.function = sql::FindFunction(in_.U32());
+    return List(depth + 1, &node.args) && IsPortableNode(node);
+  }
+
+  ByteReader in_;
+  std::vector<sql::RowColumn>* columns_ = nullptr;
+  size_t nodes_ = 0;
+};
+
+}  // namespace
+
+Bytes EncodeFragment(const Fragment& fragment) {
+  Bytes out;
+  PutU8(&out, kFragmentVersion);
+  PutU8(&out, static_cast<uint8_t>((fragment.aggregates ? kAggregatesFlag : 0) |
+                                   (fragment.unicode ? kUnicodeFlag : 0)));
+  PutVarint(&out, fragment.columns.size());
+  for (const sql::RowColumn& column : fragment.columns) {
+    PutU32(&out, column.id.value());
+    PutU32(&out, column.type.oid);
+    PutU32(&out, column.added);
+    sql::EncodeDatum(column.missing, &out);
+  }
+  PutOptionalExpr(fragment.filter, &out);
+  if (!fragment.aggregates) return out;
+  PutExprs(fragment.keys, &out);
+  PutVarint(&out, fragment.calls.size());
+  for (const Call& call : fragment.calls) {
+    PutU32(&out, call.aggregate->oid);
+    PutExprs(call.args, &out);
+    PutOptionalExpr(call.filter, &out);
+  }
+  return out;
+}
+
+Result<Fragment> DecodeFragment(ByteView bytes) {
+  constexpr size_t kFragmentBytesMax = 256u << 10;
+  if (bytes.empty() || bytes.size() > kFragmentBytesMax) {
+    return InvalidArgument("the fragment is empty or too long");
+  }
+  if (const auto version = static_cast<uint8_t>(bytes[0]); version != kFragmentVersion) {
+    return Unsupported("fragment version " + std::to_string(version));
+  }
+  Fragment fragment;
+  if (!FragmentReader(bytes.substr(1)).Read(&fragment)) {
+    return InvalidArgument("the fragment is malformed, or has parts that members do not run");
+  }
+  return fragment;
+}
+
+Bytes EncodeFragmentRequest(const Request& request) {
+  Bytes out;
+  PutU64(&out, request.version.value());
+  PutString(&out, request.start);
+  PutString(&out, request.end);
+  PutU32(&out, request.rows_max);
+  PutString(&out, request.fragment);
+  return out;
+}
+
+Result<Request> DecodeFragmentRequest(ByteView payload) {
+  ByteReader in(payload);
+  Request request;
+  request.version = Version(in.U64());
+  request.start = in.String();
+  request.end = in.String();
+  request.rows_max = in.U32();
+  request.fragment = in.String();
+  if (!in.done() || request.start >= request.end) {
+    return InvalidArgument("the fragment request is malformed");
+  }
+  return request;
+}
+
+Bytes EncodeFragmentReply(const Reply& reply) {
+  Bytes out;
+  PutU64(&out, reply.bytes_read);
+  PutVarint(&out, reply.rest.size());
+  for (const ByteView key : reply.rest) PutString(&out, key);
+  PutString(&out, reply.records);
+  return out;
+}
+
+Result<Reply> DecodeFragmentReply(ByteView payload) {
+  ByteReader in(payload);
+  Reply reply;
+  reply.bytes_read = in.U64();
+  const uint64_t keys = in.Varint();
+  while (reply.rest.size() < std::min<uint64_t>(keys, kRestKeysMax)) {
+    reply.rest.push_back(in.String());
+  }
+  reply.records = in.String();
+  if (!in.done() || keys > kRestKeysMax ||
+      std::ranges::adjacent_find(reply.rest, std::greater_equal<>()) != reply.rest.end()) {
+    return Corruption("the fragment reply is malformed");
+  }
+  return reply;
+}
+
+}  // namespace borealis::fragment
