@@ -105,7 +105,8 @@ class FragmentReader {
 
   bool Node(int depth, sql::ExprPtr* out) {
     const uint8_t kind = in_.U8();
-    if (!in_.ok() || kind >= std::size(kWrittenKinds) || depth > kDepthMax || ++nodes_ > kNodesMax) {
+    if (!in_.ok() || kind >= std::size(kWrittenKinds) || depth > kDepthMax ||
+        ++nodes_ > kNodesMax) {
       return false;
     }
     *out = std::make_unique<sql::Expr>(kWrittenKinds[kind]);

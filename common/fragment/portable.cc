@@ -18,18 +18,18 @@ using sql::ExprPtr;
 using sql::TypeOid;
 
 constexpr TypeOid kPortableTypes[] = {
-    oid::kBool,    oid::kInt2, oid::kInt4,    oid::kInt8,      oid::kFloat4,     oid::kFloat8,
-    oid::kNumeric, oid::kText, oid::kVarchar, oid::kBpchar,    oid::kBytea,      oid::kUuid,
+    oid::kBool,    oid::kInt2, oid::kInt4,      oid::kInt8,       oid::kFloat4, oid::kFloat8,
+    oid::kNumeric, oid::kText, oid::kVarchar,   oid::kBpchar,     oid::kBytea,  oid::kUuid,
     oid::kDate,    oid::kTime, oid::kTimestamp, oid::kTimestamptz};
 // These give the same results under every collation that orders by bytes.
 constexpr std::string_view kComparisons[] = {"=", "<>", "<", "<=", ">", ">=", "~~", "!~~"};
 constexpr std::string_view kOtherOperators[] = {"+", "-", "*",  "/",   "%",    "&",
                                                 "|", "#", "||", "~~*", "!~~*", "^@"};
 constexpr std::string_view kPortableFunctions[] = {
-    "abs",       "ceil",       "char_length", "date",   "date_part", "date_trunc", "extract",
-    "float4",    "float8",     "floor",       "int2",   "int4",      "int8",       "left",
-    "length",    "lower",      "mod",         "numeric", "octet_length", "right",  "round",
-    "starts_with", "strpos",   "substr",      "text",   "timestamp", "trunc",      "upper"};
+    "abs",         "ceil",   "char_length", "date",    "date_part",    "date_trunc", "extract",
+    "float4",      "float8", "floor",       "int2",    "int4",         "int8",       "left",
+    "length",      "lower",  "mod",         "numeric", "octet_length", "right",      "round",
+    "starts_with", "strpos", "substr",      "text",    "timestamp",    "trunc",      "upper"};
 constexpr size_t kNumericBytesMax = 256;
 
 template <typename List, typename Item>

@@ -3,7 +3,8 @@
 //
 // A portable expression has only plain built-in types and immutable functions from a short list.
 // Their results depend on nothing but their arguments, and their cost is bounded. The evaluator
-// aborts on a value of the wrong type, so a member checks each node and each value that it is given.
+// aborts on a value of the wrong type, so a member checks each node and each value that it is
+// given.
 #pragma once
 
 #include <functional>

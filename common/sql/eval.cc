@@ -125,7 +125,7 @@ inline const Datum* LeafValue(const Expr& e, const EvalContext& context, const D
 
 // The operator of e over two values. A strict operator: null if either is.
 inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left, const Datum& right,
-                  Datum* out) {
+                         Datum* out) {
   if (e.function->fast != kFastNone && left.kind() == DatumKind::kInt &&
       right.kind() == DatumKind::kInt) {
     return RunFast(e.function->fast, left.int_value(), right.int_value(), out);
@@ -154,7 +154,8 @@ inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left,
   return Compare(e, context, *operands[0], *operands[1], out);
 }
 
-[[gnu::noinline]] SqlStatus EvalJunction(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalJunction(const Expr& e, EvalContext& context, const Datum* row,
+                                         Datum* out) {
   const bool stop = e.kind == ExprKind::kOr;  // the value that decides
   bool unknown = false;
   for (const ExprPtr& arg : e.args) {
@@ -171,7 +172,8 @@ inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left,
   return {};
 }
 
-[[gnu::noinline]] SqlStatus EvalBooleanTest(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalBooleanTest(const Expr& e, EvalContext& context, const Datum* row,
+                                            Datum* out) {
   Datum v;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &v));
   bool holds = false;
@@ -190,7 +192,8 @@ inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left,
   return {};
 }
 
-[[gnu::noinline]] SqlStatus EvalDistinct(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalDistinct(const Expr& e, EvalContext& context, const Datum* row,
+                                         Datum* out) {
   Datum left, right;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &left));
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[1], context, row, &right));
@@ -204,7 +207,8 @@ inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left,
   return {};
 }
 
-[[gnu::noinline]] SqlStatus EvalCase(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalCase(const Expr& e, EvalContext& context, const Datum* row,
+                                     Datum* out) {
   size_t i = 0;
   Datum tested;
   const Datum* const saved = context.case_value;
@@ -224,7 +228,8 @@ inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left,
   return {};
 }
 
-[[gnu::noinline]] SqlStatus EvalMinMax(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalMinMax(const Expr& e, EvalContext& context, const Datum* row,
+                                       Datum* out) {
   Datum best;
   for (const ExprPtr& arg : e.args) {
     Datum value;
@@ -304,7 +309,8 @@ Datum FindAmongItems(const Expr& e, const Datum& sorted, const Datum& left) {
   return Datum::Bool(found != (e.negated || e.all));
 }
 
-[[gnu::noinline]] SqlStatus EvalInList(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalInList(const Expr& e, EvalContext& context, const Datum* row,
+                                       Datum* out) {
   Datum left;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &left));
   if (!e.value.is_null()) {
@@ -327,7 +333,8 @@ Datum FindAmongItems(const Expr& e, const Datum& sorted, const Datum& left) {
   return {};
 }
 
-[[gnu::noinline]] SqlStatus EvalAnyAll(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalAnyAll(const Expr& e, EvalContext& context, const Datum* row,
+                                       Datum* out) {
   Datum left, array;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &left));
   if (!e.value.is_null()) {
@@ -371,7 +378,8 @@ SqlResult<Datum> ConvertByText(const Expr& e, EvalContext& context, const Datum&
 }
 
 // Evaluates kArrayCast and kIoCast. A literal or a parameter is converted once a statement.
-[[gnu::noinline]] SqlStatus EvalConversion(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalConversion(const Expr& e, EvalContext& context, const Datum* row,
+                                           Datum* out) {
   Datum value;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &value));
   out->SetNull();
@@ -390,7 +398,8 @@ SqlResult<Datum> ConvertByText(const Expr& e, EvalContext& context, const Datum&
   return {};
 }
 
-[[gnu::noinline]] SqlStatus EvalIsNull(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalIsNull(const Expr& e, EvalContext& context, const Datum* row,
+                                       Datum* out) {
   Datum value;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, &value));
   const auto holds = [&e](const Datum& each) { return each.is_null() != e.negated; };
@@ -403,7 +412,8 @@ SqlResult<Datum> ConvertByText(const Expr& e, EvalContext& context, const Datum&
   return {};
 }
 
-[[gnu::noinline]] SqlStatus EvalNullIf(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalNullIf(const Expr& e, EvalContext& context, const Datum* row,
+                                       Datum* out) {
   Datum right, equal;
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, out));
   if (out->is_null()) return {};
@@ -414,7 +424,8 @@ SqlResult<Datum> ConvertByText(const Expr& e, EvalContext& context, const Datum&
   return {};
 }
 
-[[gnu::noinline]] SqlStatus EvalTypmod(const Expr& e, EvalContext& context, const Datum* row, Datum* out) {
+[[gnu::noinline]] SqlStatus EvalTypmod(const Expr& e, EvalContext& context, const Datum* row,
+                                       Datum* out) {
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, out));
   if (out->is_null()) return {};
   SQL_ASSIGN_OR_RETURN(*out, ApplyTypmod(e.type, std::move(*out), e.explicit_cast));

@@ -157,8 +157,8 @@ inline bool IsValidNumeric(ByteView bytes) {
 
 // The same without a branch on the length, which differs from row to row and would be
 // mispredicted. `last` is the last address at which the row has eight bytes.
-[[gnu::always_inline]] inline bool ReadIntegerAt(const char** at, const char* end,
-                                                 const char* last, uint64_t* out) {
+[[gnu::always_inline]] inline bool ReadIntegerAt(const char** at, const char* end, const char* last,
+                                                 uint64_t* out) {
   if (last == nullptr || *at == end) return ReadVarintAt(at, end, out);
   const char* const from = std::min(*at, last);
   uint64_t word = GetU64(from) >> (8 * (*at - from));
@@ -311,8 +311,8 @@ void EncodeRow(uint32_t schema_version, std::span<const RowColumn> columns, cons
   for (size_t i = 0; i < columns.size(); ++i) {
     if (!values[i].is_null()) ++count;
     if (i > 0 && columns[i].id < columns[i - 1].id) sorted = false;
-    bytes += values[i].kind() == DatumKind::kString ? 4 + values[i].string_value().size()
-                                                    : kValueBytes;
+    bytes +=
+        values[i].kind() == DatumKind::kString ? 4 + values[i].string_value().size() : kValueBytes;
   }
   if (out->empty()) out->reserve(bytes);
   PutU8(out, kRowFormat);

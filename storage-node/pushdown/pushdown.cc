@@ -93,7 +93,8 @@ Result<Bytes> RunPiece(const mvcc::Store& store, const env::Clock& clock, ByteVi
   std::vector<Bytes> cuts;
   if (page.more) {
     const ByteView first = values.first_key().empty() ? request.start : values.first_key();
-    ASSIGN_OR_RETURN(cuts, ProposeSplitKeys(store, request.version, first, page.resume, request.end));
+    ASSIGN_OR_RETURN(cuts,
+                     ProposeSplitKeys(store, request.version, first, page.resume, request.end));
     reply.rest.push_back(page.resume);
     reply.rest.insert(reply.rest.end(), cuts.begin(), cuts.end());
   }

@@ -13,8 +13,8 @@ namespace borealis::pushdown {
 void PrepareProcess();
 
 // Returns the payload of kFragmentReply for that of kFragment. Any thread; lowers its priority.
-// Reads a bounded number of rows for a bounded time. kInvalidArgument if the request is malformed or
-// cannot be run on these rows, kUnsupported, kDeadlineExceeded, and the errors of Store::Scan().
+// Reads a bounded number of rows for a bounded time. kInvalidArgument if the request is malformed
+// or cannot be run on these rows, kUnsupported, kDeadlineExceeded, and the errors of Store::Scan().
 Result<Bytes> RunPiece(const mvcc::Store& store, const env::Clock& clock, ByteView payload);
 
 }  // namespace borealis::pushdown

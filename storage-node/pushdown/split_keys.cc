@@ -20,7 +20,8 @@ uint64_t PositionOf(ByteView key, size_t offset) {
   return GetU64BE(digits.data());
 }
 
-// Returns the first or last key of [start, end), or a key on the way there if many rows are deleted.
+// Returns the first or last key of [start, end), or a key on the way there if many rows are
+// deleted.
 Result<std::optional<Bytes>> KeyAtEdge(const mvcc::Store& store, Version version, ByteView start,
                                        ByteView end, bool last) {
   mvcc::ScanRequest request;

@@ -2,12 +2,16 @@
 #include "writer-node/executor/aggregate.h"
 
 #include <algorithm>
-#include <deque>
+#include <optional>
 #include <utility>
 
+#include "common/sql/batch/add_to_groups.h"
+#include "common/sql/batch/batch_eval.h"
+#include "common/sql/row.h"
 #include "writer-node/executor/batched_input.h"
 #include "writer-node/executor/give_way.h"
 #include "writer-node/executor/operators.h"
+#include "writer-node/executor/range_scan.h"
 #include "writer-node/executor/sorted_arguments.h"
 
 namespace borealis::executor {
@@ -15,22 +19,44 @@ namespace {
 
 constexpr size_t kCallStateBytes = 128;
 
-// One aggregate call, with what all of its groups share.
+// One aggregate call, with what all of its groups share. Its values, the sort keys and then the
+// arguments, are side by side in the rows that the operator projects from its input.
 struct PreparedCall {
-  PreparedCall(ExecState* state, const planner::AggregateCall& planned)
-      : call(planned), factory(state, planned), types(TypesOf(planned.order_by)) {
-    for (const sql::ExprPtr& arg : call.args) types.push_back(arg->type);
+  PreparedCall(ExecState* state, const planner::AggregateCall& planned,
+               std::vector<sql::BatchProjection::Column>* columns)
+      : call(planned), factory(state, planned) {
+    const int filter = call.filter == nullptr ? -1 : static_cast<int>(columns->size());
+    if (filter >= 0) columns->push_back({call.filter.get()});
+    first_value = columns->size();
+    layout = {call.aggregate, filter, first_value + call.order_by.size()};
+    for (const auto* list : {&call.order_by, &call.args}) {
+      for (const sql::ExprPtr& expr : *list) {
+        columns->push_back({expr.get(), filter});
+        types.push_back(expr->type);
+      }
+    }
     if (call.distinct || !call.order_keys.empty()) {
       sorted = std::make_unique<SortedArguments>(state, call, types);
     }
+    // min and max keep one value, which is small unless it is a string or an array.
+    const sql::TypeInfo* result = sql::FindType(sql::BaseType(call.type));
+    const bool small = !call.aggregate->sort_operator.empty() && result != nullptr &&
+                       result->kind != sql::DatumKind::kString &&
+                       result->kind < sql::DatumKind::kArray;
+    grows = call.aggregate->keeps_values && !small;
+  }
+
+  // Returns whether its states can take many rows in one step.
+  bool is_plain() const {
+    return sorted == nullptr && !grows && call.aggregate->add_rows != nullptr;
   }
 
   const planner::AggregateCall& call;
   AggregateFactory factory;
-  std::vector<sql::Type> types;  // of `values`
-  // Of the current input row: whether it passes FILTER, and its sort keys and arguments.
-  bool passes = false;
-  Row values;
+  sql::CallLayout layout;
+  size_t first_value = 0;
+  std::vector<sql::Type> types;  // of the values
+  bool grows = false;            // the memory of its states has to be counted
   // Of an ordered call all values, and of a distinct one those that its hash tables had no room
   // for.
   std::unique_ptr<SortedArguments> sorted;
@@ -41,23 +67,34 @@ class CallState {
  public:
   explicit CallState(const PreparedCall& prepared) : state_(prepared.factory.Make()) {
     if (prepared.call.distinct && prepared.call.order_keys.empty()) {
-      seen_ = std::make_unique<RowSet>(MakeRowSet(prepared.types));
+      seen_ = std::make_unique<sql::KeyTable>(prepared.types);
     }
   }
 
-  SqlStatus Add(ExecState* exec, const PreparedCall& prepared, int64_t group,
+  sql::AggregateState* state() const { return state_.get(); }
+
+  SqlStatus Add(ExecState* exec, const PreparedCall& prepared, const Datum* values, int64_t group,
                 MemoryAccount* memory) {
-    const Row& values = prepared.values;
-    if (!prepared.call.order_keys.empty()) return prepared.sorted->Add(group, values);
+    const size_t count = prepared.types.size();
+    const auto put_off = [&] { return prepared.sorted->Add(group, Row(values, values + count)); };
+    if (!prepared.call.order_keys.empty()) return put_off();
     if (seen_ != nullptr) {
-      if (seen_->contains(values)) return {};
+      const sql::KeyTable::Hash hash = seen_->HashOf(values);
+      if (seen_->Find(values, hash) != sql::KeyTable::kAbsent) return {};
       // Once a value was put off, all new ones are: else the same could be counted in both ways.
       full_ = full_ || exec->ShouldSpill(memory->bytes(), kDistinctFactor * exec->work_memory());
-      if (full_) return prepared.sorted->Add(group, values);
-      seen_->insert(values);
-      SQL_RETURN_IF_ERROR(memory->Charge(MemoryOf(values) + kHashEntryBytes));
+      if (full_) return put_off();
+      const size_t table_bytes = seen_->size() == 0 ? sql::KeyTable::kFirstBytes : 0;
+      seen_->Add(values, hash);
+      SQL_RETURN_IF_ERROR(memory->Charge(sql::BytesOfValues(values, count) + table_bytes +
+                                         sql::KeyTable::kEntryBytes));
     }
     return Accumulate(prepared, values, memory);
+  }
+
+  SqlStatus MergeSaved(const PreparedCall& prepared, const Datum& saved, MemoryAccount* memory) {
+    SQL_RETURN_IF_ERROR(state_->MergeSaved(saved));
+    return CountGrowth(prepared, memory);
   }
 
   SqlResult<Datum> Finish(ExecState* exec, const PreparedCall& prepared, int64_t group,
@@ -72,7 +109,7 @@ class CallState {
     while (prepared.sorted != nullptr) {
       SQL_ASSIGN_OR_RETURN(const Row* values, prepared.sorted->Next(group));
       if (values == nullptr) break;
-      SQL_RETURN_IF_ERROR(Accumulate(prepared, *values, &memory));
+      SQL_RETURN_IF_ERROR(Accumulate(prepared, values->data(), &memory));
     }
     memory.ReleaseAll();
     return state_->Finish();
@@ -81,9 +118,13 @@ class CallState {
  private:
   static constexpr size_t kDistinctFactor = 2;  // of work_mem
 
-  SqlStatus Accumulate(const PreparedCall& prepared, const Row& values, MemoryAccount* memory) {
-    SQL_RETURN_IF_ERROR(state_->Add(values.data() + prepared.call.order_by.size()));
-    if (!prepared.call.aggregate->keeps_values) return {};
+  SqlStatus Accumulate(const PreparedCall& prepared, const Datum* values, MemoryAccount* memory) {
+    SQL_RETURN_IF_ERROR(state_->Add(values + prepared.call.order_by.size()));
+    return CountGrowth(prepared, memory);
+  }
+
+  SqlStatus CountGrowth(const PreparedCall& prepared, MemoryAccount* memory) {
+    if (!prepared.grows) return {};
     const size_t before = state_bytes_;
     state_bytes_ = std::max(before, state_->memory_bytes());
     return memory->Charge(state_bytes_ - before);
@@ -91,11 +132,11 @@ class CallState {
 
   std::unique_ptr<sql::AggregateState> state_;
   size_t state_bytes_ = 0;
-  std::unique_ptr<RowSet> seen_;
+  std::unique_ptr<sql::KeyTable> seen_;
   bool full_ = false;  // seen_ takes no more
 };
 
-class AggregateOp final : public Operator {
+class AggregateOp final : public Operator, private PartialGroupSink {
  public:
   AggregateOp(ExecState* state, const planner::Aggregate& node)
       : state_(state),
@@ -103,12 +144,19 @@ class AggregateOp final : public Operator {
         child_(Build(state, *node.child)),
         input_(state),
         memory_(state) {
-    for (const planner::AggregateCall& call : node.calls) calls_.emplace_back(state, call);
+    auto columns = sql::BatchProjection::ColumnsOf(node.keys);
+    calls_.reserve(node.calls.size());
+    for (const planner::AggregateCall& call : node.calls)
+      calls_.emplace_back(state, call, &columns);
+    width_ = columns.size();
+    values_.emplace(std::move(columns), &state->eval, PaceOf(state));
+    if (child_->YieldsBatches()) child_->OfferGroupSink(this);
+    sets_.reserve(node.sets.size());
     for (const std::vector<int>& set : node.sets) {
       std::vector<sql::Type> types;
       types.reserve(set.size());
       for (int key : set) types.push_back(node.keys[static_cast<size_t>(key)]->type);
-      sets_.push_back({RowHash(types), MakeRowMap<size_t>(types), {}});
+      sets_.push_back({sql::KeyTable(types), {}, {}, 0});
     }
   }
 
@@ -118,7 +166,7 @@ class AggregateOp final : public Operator {
   }
 
   SqlResult<bool> Next(Row* row) override {
-    while (set_ == sets_.size() || sets_[set_].groups.empty()) {
+    while (set_ == sets_.size() || sets_[set_].finished == sets_[set_].groups.size()) {
       if (set_ < sets_.size()) {
         ++set_;
       } else if (input_.NextBatch()) {
@@ -128,7 +176,7 @@ class AggregateOp final : public Operator {
       }
     }
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    Group& group = sets_[set_].groups.front();
+    Group group = std::move(sets_[set_].groups[sets_[set_].finished++]);
     *row = group.keys;
     for (size_t i = 0; i < calls_.size(); ++i) {
       SQL_ASSIGN_OR_RETURN(Datum value,
@@ -140,7 +188,6 @@ class AggregateOp final : public Operator {
       for (int key : keys) mask = mask * 2 + (std::ranges::count(node_.sets[set_], key) == 0);
       row->push_back(Datum::Int(mask));
     }
-    sets_[set_].groups.pop_front();
     return true;
   }
 
@@ -151,110 +198,143 @@ class AggregateOp final : public Operator {
     std::vector<CallState> calls;
   };
   struct Groups {
-    RowHash hash;
-    RowMap<size_t> positions;
-    std::deque<Group> groups;  // in the order of their first rows
+    sql::KeyTable positions;
+    std::vector<Group> groups;                 // in the order of their first rows
+    std::vector<sql::AggregateState*> states;  // those of `groups`, by group and then by call
+    size_t finished = 0;
   };
+  // What is deferred are the values, because the expressions may be volatile: a projected row and
+  // then its set, or a member's group and then this mark.
+  static constexpr int64_t kPartialGroup = -1;
+  static constexpr uint32_t kDeferred = sql::KeyTable::kAbsent;
 
-  SqlStatus Evaluate(const Row& input, PreparedCall* prepared) {
-    const planner::AggregateCall& call = prepared->call;
-    SQL_ASSIGN_OR_RETURN(prepared->passes, state_->Passes(call.filter, input));
-    if (!prepared->passes) return {};
-    prepared->values.resize(prepared->types.size());
-    Datum* out = prepared->values.data();
-    for (const auto* list : {&call.order_by, &call.args}) {
-      for (const sql::ExprPtr& expr : *list) {
-        SQL_RETURN_IF_ERROR(sql::EvalInto(*expr, state_->eval, input.data(), out++));
+  SqlStatus LoadBatch() {
+    memory_.ReleaseAll();
+    for (PreparedCall& call : calls_) {
+      if (call.sorted != nullptr) call.sorted->Reset();
+    }
+    for (size_t set = 0; set < sets_.size(); ++set) {
+      ClearKeys(&sets_[set].positions);
+      ClearInSlices(&sets_[set].groups);
+      sets_[set].states.clear();
+      sets_[set].finished = 0;
+      if (node_.sets[set].empty() && input_.is_first()) SQL_RETURN_IF_ERROR(AddGroup(set, nullptr));
+    }
+    set_ = 0;
+    return input_.is_first() ? AddInput() : AddDeferred();
+  }
+
+  SqlStatus AddInput() {
+    for (;;) {
+      SQL_ASSIGN_OR_RETURN(sql::RowBatch rows, input_.NextRows());
+      if (rows.empty()) return {};
+      while (!rows.empty()) {
+        SQL_ASSIGN_OR_RETURN(const sql::RowBatch values, values_->Apply(&rows));
+        for (size_t set = 0; set < sets_.size(); ++set) SQL_RETURN_IF_ERROR(AddToSet(set, values));
+      }
+    }
+  }
+
+  SqlStatus AddDeferred() {
+    for (Row row;;) {
+      SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(&row));
+      if (!more) return {};
+      const int64_t set = row.back().int_value();
+      const Datum* const values = row.data();
+      SQL_RETURN_IF_ERROR(set == kPartialGroup ? AddPartial(values)
+                                               : AddToSet(static_cast<size_t>(set), {&values, 1}));
+    }
+  }
+
+  // Adds projected rows to their groups in a set.
+  SqlStatus AddToSet(size_t set, sql::RowBatch rows) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    uint32_t positions[sql::kBatchRowsMax];
+    SQL_RETURN_IF_ERROR(Locate(set, rows, false, positions));
+    Groups& known = sets_[set];
+    for (size_t call = 0; call < calls_.size() && !known.groups.empty(); ++call) {
+      const PreparedCall& prepared = calls_[call];
+      if (prepared.is_plain()) {
+        SQL_RETURN_IF_ERROR(
+            sql::AddToGroups(prepared.layout, rows, positions, &known.states[call], calls_.size()));
+        continue;
+      }
+      const int filter = prepared.layout.filter;
+      for (size_t i = 0; i < rows.size(); ++i) {
+        if (positions[i] == kDeferred || (filter >= 0 && !rows[i][filter].is_true())) continue;
+        SQL_RETURN_IF_ERROR(state_->CheckCancel());
+        Group& group = known.groups[positions[i]];
+        SQL_RETURN_IF_ERROR(group.calls[call].Add(state_, prepared, rows[i] + prepared.first_value,
+                                                  group.number, &memory_));
       }
     }
     return {};
   }
 
-  SqlStatus LoadBatch() {
-    memory_.ReleaseAll();
-    keys_.assign(node_.keys.size(), Datum());
-    for (PreparedCall& call : calls_) {
-      if (call.sorted != nullptr) call.sorted->Reset();
+  // Finds or makes the group of each row in a set, or else defers the row.
+  SqlStatus Locate(size_t set, sql::RowBatch rows, bool partial, uint32_t* positions) {
+    const std::vector<int>& keys = node_.sets[set];
+    if (keys.empty()) {
+      std::fill_n(positions, rows.size(), 0);
+      return {};
     }
-    for (size_t set = 0; set < sets_.size(); ++set) {
-      ClearInSlices(&sets_[set].positions);
-      sets_[set].groups.clear();
-      if (node_.sets[set].empty() && input_.is_first()) SQL_RETURN_IF_ERROR(AddGroup(set));
-    }
-    set_ = 0;
-    for (Row row;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(&row));
-      if (!more) return {};
-      SQL_RETURN_IF_ERROR(input_.is_first() ? AddInput(row) : AddToSet(Unpack(row)));
-    }
-  }
-
-  SqlStatus AddInput(const Row& input) {
-    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.keys, input.data(), &keys_));
-    for (PreparedCall& call : calls_) SQL_RETURN_IF_ERROR(Evaluate(input, &call));
-    for (size_t set = 0; set < sets_.size(); ++set) SQL_RETURN_IF_ERROR(AddToSet(set));
-    return {};
-  }
-
-  // What is deferred are the values, because the expressions may be volatile: the keys, then for
-  // each call whether it passes and its values, then the set.
-  Row Pack(size_t set) const {
-    Row row = keys_;
-    for (const PreparedCall& call : calls_) {
-      row.push_back(Datum::Bool(call.passes));
-      if (call.passes) row.insert(row.end(), call.values.begin(), call.values.end());
-    }
-    row.push_back(Datum::Int(static_cast<int64_t>(set)));
-    return row;
-  }
-
-  size_t Unpack(const Row& row) {
-    const Datum* at = row.data();
-    for (Datum& key : keys_) key = *at++;
-    for (PreparedCall& call : calls_) {
-      call.passes = (at++)->bool_value();
-      if (!call.passes) continue;
-      call.values.assign(at, at + call.types.size());
-      at += call.types.size();
-    }
-    return static_cast<size_t>(at->int_value());
-  }
-
-  // Adds the current values to their group in a set.
-  SqlStatus AddToSet(size_t set) {
-    SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    Groups& known = sets_[set];
-    size_t position = 0;
-    if (!node_.sets[set].empty()) {
-      probe_.clear();
-      for (int key : node_.sets[set]) probe_.push_back(keys_[static_cast<size_t>(key)]);
-      const auto found = known.positions.find(probe_);
-      position = found == known.positions.end() ? known.groups.size() : found->second;
-    }
-    if (position == known.groups.size()) {
-      if (input_.IsFull(memory_.bytes())) return input_.Defer(known.hash(probe_), Pack(set));
-      known.positions.emplace(probe_, position);
-      SQL_RETURN_IF_ERROR(AddGroup(set));
-    }
-    Group& group = known.groups[position];
-    for (size_t i = 0; i < calls_.size(); ++i) {
-      if (!calls_[i].passes) continue;
-      SQL_RETURN_IF_ERROR(group.calls[i].Add(state_, calls_[i], group.number, &memory_));
+    const bool in_place = keys.back() + 1 == std::ssize(keys) && std::ranges::is_sorted(keys);
+    if (!in_place) probe_.resize(keys.size());
+    sql::KeyTable& table = sets_[set].positions;
+    for (size_t i = 0; i < rows.size(); ++i) {
+      for (size_t k = 0; !in_place && k < keys.size(); ++k) probe_[k].Alias(rows[i][keys[k]]);
+      const Datum* const key = in_place ? rows[i] : probe_.data();
+      const sql::KeyTable::Hash hash = table.HashOf(key);
+      positions[i] = table.Find(key, hash);
+      if (positions[i] != sql::KeyTable::kAbsent) continue;
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      if (input_.IsFull(memory_.bytes())) {
+        Row row(rows[i], rows[i] + (partial ? node_.keys.size() + calls_.size() : width_));
+        row.push_back(Datum::Int(partial ? kPartialGroup : static_cast<int64_t>(set)));
+        SQL_RETURN_IF_ERROR(input_.Defer(hash.partition_bits(), std::move(row)));
+        continue;
+      }
+      positions[i] = table.Add(key, hash);
+      SQL_RETURN_IF_ERROR(AddGroup(set, rows[i]));
     }
     return {};
   }
 
-  SqlStatus AddGroup(size_t set) {
-    const std::vector<int>& positions = node_.sets[set];
+  // `keys` is null for the empty set.
+  SqlStatus AddGroup(size_t set, const Datum* keys) {
     Group& group = sets_[set].groups.emplace_back();
     group.number = static_cast<int64_t>((set << 32) + sets_[set].groups.size());
-    group.keys.resize(keys_.size());
-    for (const auto* list : {&positions, &node_.dependent_keys}) {
-      for (int key : *list) group.keys[static_cast<size_t>(key)] = keys_[static_cast<size_t>(key)];
+    group.keys.resize(node_.keys.size());
+    for (const auto* list : {&node_.sets[set], &node_.dependent_keys}) {
+      if (keys == nullptr) break;
+      for (int key : *list) group.keys[static_cast<size_t>(key)] = keys[key];
     }
     group.calls.reserve(calls_.size());
-    for (const PreparedCall& call : calls_) group.calls.emplace_back(call);
+    for (const PreparedCall& call : calls_) {
+      sets_[set].states.push_back(group.calls.emplace_back(call).state());
+    }
     return memory_.Charge(2 * MemoryOf(group.keys) + kCallStateBytes * (calls_.size() + 1));
+  }
+
+  const planner::Aggregate& aggregate_node() const override { return node_; }
+
+  SqlStatus MergeGroup(ByteView record) override {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    ByteReader in(record);
+    partial_.resize(node_.keys.size() + calls_.size());
+    for (Datum& value : partial_) SQL_RETURN_IF_BASE_ERROR(sql::DecodeDatum(&in, &value));
+    return AddPartial(partial_.data());
+  }
+
+  // Adds a member's group: its keys, and the saved state of each call. There is only one set.
+  SqlStatus AddPartial(const Datum* values) {
+    uint32_t position = 0;
+    SQL_RETURN_IF_ERROR(Locate(0, {&values, 1}, true, &position));
+    for (size_t call = 0; position != kDeferred && call < calls_.size(); ++call) {
+      SQL_RETURN_IF_ERROR(sets_[0].groups[position].calls[call].MergeSaved(
+          calls_[call], values[node_.keys.size() + call], &memory_));
+    }
+    return {};
   }
 
   ExecState* const state_;
@@ -262,9 +342,11 @@ class AggregateOp final : public Operator {
   OperatorPtr child_;
   BatchedInput input_;
   std::vector<PreparedCall> calls_;
-  std::deque<Groups> sets_;
+  std::optional<sql::BatchProjection> values_;  // the keys, then the values of each call
+  size_t width_ = 0;                            // of its rows
+  std::vector<Groups> sets_;
   MemoryAccount memory_;
-  Row keys_, probe_;
+  Row probe_, partial_;
   size_t set_ = 0;  // whose groups are being handed out
 };
 

@@ -5,9 +5,19 @@
 #include <memory>
 #include <vector>
 
+#include "common/sql/batch/key_table.h"
 #include "writer-node/executor/spool.h"
 
 namespace borealis::executor {
+
+// Returns the check that lets other sessions run, and ends a cancelled statement.
+inline sql::PaceCheck PaceOf(ExecState* state) {
+  return [state] { return state->CheckCancel(); };
+}
+
+// These free the memory in slices, so that the loop is not held up.
+void ClearKeys(sql::KeyTable* table);
+void ClearRows(sql::RowArena* rows);
 
 // The first batch is the source's rows. The operator defers the rows that it has no room for; they
 // are split by their hash into later batches, so rows with equal keys stay together and in order.
@@ -20,6 +30,11 @@ class BatchedInput {
   SqlStatus Open(Operator* source);
   // Returns false at the end of the batch.
   SqlResult<bool> Next(Row* row);
+  // Returns the next few rows, and none at the end of the batch. Only for an operator that reads
+  // all rows, and instead of Next().
+  SqlResult<sql::RowBatch> NextRows();
+  // Returns the next row in the same way, for any operator.
+  SqlResult<sql::RowBatch> NextRow();
   bool is_first() const { return level_ == 0; }
 
   // Returns whether a hash table of that size should take no further keys.
@@ -45,6 +60,11 @@ class BatchedInput {
   size_t position_ = 0;
   std::vector<Batch> waiting_;  // a stack; the parts of this batch are on top once it is split
   bool split_ = false;
+  Row row_;                            // of NextRow()
+  const Datum* row_values_ = nullptr;  // row_.data()
+  std::vector<Row> gathered_;          // by NextRows() from a source without batches
+  std::vector<const Datum*> gathered_values_;
+  bool ended_ = false;  // NextRows() has seen the end of the batch
 };
 
 // Passes on the first row of each key.
@@ -52,19 +72,14 @@ class DuplicateFilter {
  public:
   // `slots` are the key's, with these types; empty means the whole row.
   DuplicateFilter(ExecState* state, std::vector<int> slots, const std::vector<sql::Type>& types)
-      : slots_(std::move(slots)),
-        hash_(types),
-        seen_(MakeRowSet(types)),
-        input_(state),
-        memory_(state) {}
+      : slots_(std::move(slots)), seen_(types), input_(state), memory_(state) {}
 
   SqlStatus Open(Operator* source);
   SqlResult<bool> Next(Row* row);
 
  private:
   const std::vector<int> slots_;
-  const RowHash hash_;
-  RowSet seen_;
+  sql::KeyTable seen_;
   BatchedInput input_;
   MemoryAccount memory_;
   Row key_;

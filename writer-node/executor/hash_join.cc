@@ -1,14 +1,26 @@
 // Joins by a hash table of the right side. If that outgrows its memory, both sides are split by
 // their keys' hash, and each pair of parts is joined on its own.
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
+#include "common/sql/batch/batch_eval.h"
 #include "writer-node/executor/batched_input.h"
-#include "writer-node/executor/give_way.h"
 #include "writer-node/executor/operators.h"
 
 namespace borealis::executor {
 namespace {
+
+// Returns the slots of a node's rows that may be other than NULL.
+std::vector<size_t> FilledSlots(const planner::PlanNode& node) {
+  std::vector<size_t> slots(node.columns.size());
+  std::iota(slots.begin(), slots.end(), 0);
+  if (node.kind == planner::NodeKind::kTableScan) {
+    const std::vector<bool>& needed = static_cast<const planner::TableScan&>(node).needed;
+    std::erase_if(slots, [&](size_t slot) { return slot < needed.size() && !needed[slot]; });
+  }
+  return slots;
+}
 
 class HashJoinOp final : public Operator {
   using Kind = planner::JoinKind;
@@ -21,9 +33,14 @@ class HashJoinOp final : public Operator {
         right_source_(Build(state, *node.right)),
         left_(state),
         right_(state),
-        hash_(node.key_types),
-        table_(MakeRowMap<std::vector<size_t>>(node.key_types)),
-        memory_(state) {}
+        left_slots_(FilledSlots(*node.left)),
+        right_slots_(FilledSlots(*node.right)),
+        left_width_(node.left->columns.size()),
+        left_keys_(sql::BatchProjection::ColumnsOf(node.left_keys), &state->eval, PaceOf(state)),
+        table_(node.key_types),
+        rows_(node.right->columns.size()),
+        memory_(state),
+        output_(left_width_ + node.right->columns.size()) {}
 
   SqlStatus Open() override {
     BeginBatch();
@@ -32,69 +49,86 @@ class HashJoinOp final : public Operator {
       SQL_RETURN_IF_ERROR(right_.Open(right_source_.get()));
       return LoadRight();
     }
-    if (KeepsUnmatchedRight()) {
-      for (Entry& entry : rows_) entry.matched = false;
-    }
+    if (KeepsUnmatchedRight()) matched_rows_.assign(rows_.size(), false);
     return {};
   }
 
   SqlResult<bool> Next(Row* row) override {
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, NextOfBatch(row));
-      if (more) return true;
-      if (!right_.NextBatch() || !left_.NextBatch()) return false;
-      BeginBatch();
-      SQL_RETURN_IF_ERROR(LoadRight());
-    }
+    SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, Produce(false));
+    if (rows.empty()) return false;
+    row->assign(rows[0], rows[0] + node_.columns.size());
+    return true;
   }
 
+  bool YieldsBatches() const override { return state_->allows_batches(); }
+  SqlResult<sql::RowBatch> NextBatch() override { return Produce(true); }
+
  private:
-  struct Entry {
-    Row row;
-    bool matched = false;
+  static constexpr uint32_t kNoRow = UINT32_MAX;
+  // The first and last of the right rows with one key.
+  struct Chain {
+    uint32_t first = 0;
+    uint32_t last = 0;
   };
 
   bool KeepsUnmatchedRight() const {
     return node_.join == Kind::kRight || node_.join == Kind::kFull;
   }
+  bool KeepsUnmatchedLeft() const {
+    return node_.join == Kind::kAnti || node_.join == Kind::kLeft || node_.join == Kind::kFull;
+  }
   bool YieldsLeftOnly() const { return node_.join == Kind::kSemi || node_.join == Kind::kAnti; }
 
   void BeginBatch() {
-    have_left_ = left_done_ = false;
-    unmatched_ = 0;
+    left_done_ = matched_ = false;
+    unprobed_ = probed_ = {};
+    position_ = unmatched_ = 0;
   }
 
   void ClearTable() {
     memory_.ReleaseAll();
-    ClearInSlices(&table_);
-    ClearInSlices(&rows_);
+    ClearKeys(&table_);
+    ClearRows(&rows_);
+    chains_.clear();
+    next_rows_.clear();
+    matched_rows_.clear();
   }
 
   SqlStatus LoadRight() {
     ClearTable();
-    const bool one_decides = node_.condition == nullptr && YieldsLeftOnly();
     const bool may_split = !node_.keeps_order && !node_.key_types.empty();
     for (Row row;;) {
       SQL_ASSIGN_OR_RETURN(const bool more, right_.Next(&row));
       if (!more) return {};
       SQL_RETURN_IF_ERROR(state_->EvalAll(node_.right_keys, row.data(), &key_));
-      if (!HasNull(key_)) {
-        std::vector<size_t>& equal = table_[key_];
-        if (one_decides && !equal.empty()) continue;
-        equal.push_back(rows_.size());
-      } else if (!KeepsUnmatchedRight()) {
-        continue;
-      }
-      rows_.push_back({row, false});
+      if (HasNull(key_) ? !KeepsUnmatchedRight() : !ChainNewRow()) continue;
       SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(row) + MemoryOf(key_) + 2 * kHashEntryBytes));
+      std::copy_n(row.begin(), node_.right->columns.size(), rows_.Add());
+      next_rows_.push_back(kNoRow);
+      matched_rows_.push_back(false);
       if (may_split && table_.size() > 1 && right_.IsFull(memory_.bytes())) return SplitBoth();
     }
+  }
+
+  // Enters the next right row under key_. Returns false if the join has no use for it.
+  bool ChainNewRow() {
+    const auto row = static_cast<uint32_t>(rows_.size());
+    const sql::KeyTable::Hash hash = table_.HashOf(key_.data());
+    const uint32_t known = table_.Find(key_.data(), hash);
+    if (known == sql::KeyTable::kAbsent) {
+      table_.Add(key_.data(), hash);
+      chains_.push_back({row, row});
+      return true;
+    }
+    if (node_.condition == nullptr && YieldsLeftOnly()) return false;
+    next_rows_[std::exchange(chains_[known].last, row)] = row;
+    return true;
   }
 
   SqlStatus Defer(const std::vector<sql::ExprPtr>& keys, Row row, BatchedInput* side) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_RETURN_IF_ERROR(state_->EvalAll(keys, row.data(), &key_));
-    return side->Defer(hash_(key_), std::move(row));
+    return side->Defer(table_.HashOf(key_.data()).partition_bits(), std::move(row));
   }
 
   SqlStatus DeferRest(const std::vector<sql::ExprPtr>& keys, BatchedInput* side) {
@@ -109,69 +143,100 @@ class HashJoinOp final : public Operator {
   // Leaves nothing to join in this batch.
   SqlStatus SplitBoth() {
     was_split_ = left_done_ = true;
-    for (Entry& entry : rows_) {
-      SQL_RETURN_IF_ERROR(Defer(node_.right_keys, std::move(entry.row), &right_));
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      Row row(rows_[i], rows_[i] + node_.right->columns.size());
+      SQL_RETURN_IF_ERROR(Defer(node_.right_keys, std::move(row), &right_));
     }
     ClearTable();
     SQL_RETURN_IF_ERROR(DeferRest(node_.right_keys, &right_));
     return DeferRest(node_.left_keys, &left_);
   }
 
-  SqlResult<bool> NextOfBatch(Row* row) {
-    while (!left_done_) {
-      if (!have_left_) {
-        SQL_ASSIGN_OR_RETURN(have_left_, left_.Next(&left_row_));
-        left_done_ = !have_left_;
-        if (left_done_) break;
-        SQL_RETURN_IF_ERROR(StartLeft());
-      }
-      SQL_ASSIGN_OR_RETURN(const bool given, NextOfLeft(row));
-      if (given) return true;
+  // Returns the next rows, or only one. They borrow from one batch of left rows.
+  SqlResult<sql::RowBatch> Produce(bool many) {
+    for (;;) {
+      SQL_RETURN_IF_ERROR(many && position_ < probed_.size() ? state_->CheckCancelNow()
+                                                             : state_->CheckCancel());
+      if (position_ == probed_.size() && !left_done_) SQL_RETURN_IF_ERROR(Probe(many));
+      const size_t expected = left_done_ ? rows_.size() : probed_.size();
+      const size_t rows_max =
+          many ? std::min(std::max<size_t>(expected, 16), output_.rows_max()) : 1;
+      output_.Reserve(rows_max);
+      SQL_ASSIGN_OR_RETURN(const size_t count,
+                           left_done_ ? YieldUnmatchedRight(rows_max) : YieldMatches(rows_max));
+      if (count > 0) return output_.First(count);
+      if (!left_done_) continue;
+      if (!right_.NextBatch() || !left_.NextBatch()) return sql::RowBatch();
+      BeginBatch();
+      SQL_RETURN_IF_ERROR(LoadRight());
     }
-    return NextUnmatchedRight(row);
   }
 
-  SqlStatus StartLeft() {
-    matched_ = false;
+  // Reads further left rows, and finds the first candidate of each.
+  SqlStatus Probe(bool many) {
+    if (unprobed_.empty()) {
+      SQL_ASSIGN_OR_RETURN(unprobed_, many ? left_.NextRows() : left_.NextRow());
+      left_done_ = unprobed_.empty();
+    }
+    const sql::RowBatch rows = unprobed_;
+    SQL_ASSIGN_OR_RETURN(const sql::RowBatch keys, left_keys_.Apply(&unprobed_));
+    probed_ = rows.first(keys.size());
     position_ = 0;
-    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.left_keys, left_row_.data(), &key_));
-    const auto found = HasNull(key_) ? table_.end() : table_.find(key_);
-    candidates_ = found == table_.end() ? nullptr : &found->second;
+    candidates_.resize(keys.size());
+    for (size_t i = 0; i < keys.size(); ++i) {
+      // No key of the table has a NULL, so one that has finds nothing.
+      const uint32_t found = table_.Find(keys[i], table_.HashOf(keys[i]));
+      candidates_[i] = found == sql::KeyTable::kAbsent ? kNoRow : chains_[found].first;
+    }
     return {};
   }
 
-  // Yields the next row for the current left row; false if there is none.
-  SqlResult<bool> NextOfLeft(Row* row) {
-    while (candidates_ != nullptr && position_ < candidates_->size()) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      Entry& entry = rows_[(*candidates_)[position_++]];
-      *row = left_row_;
-      row->insert(row->end(), entry.row.begin(), entry.row.end());
-      SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(node_.condition, *row));
-      if (!passes) continue;
-      matched_ = entry.matched = true;
-      if (YieldsLeftOnly()) break;
-      return true;
-    }
-    have_left_ = false;
-    const bool keeps_unmatched =
-        node_.join == Kind::kAnti || node_.join == Kind::kLeft || node_.join == Kind::kFull;
-    if (matched_ ? node_.join != Kind::kSemi : !keeps_unmatched) return false;
-    *row = left_row_;
-    row->resize(node_.columns.size());
-    return true;
+  // A null side is filled with NULLs.
+  void Combine(const Datum* left, const Datum* right, Datum* out) const {
+    const Datum null;
+    for (const size_t slot : left_slots_) out[slot].Alias(left != nullptr ? left[slot] : null);
+    out += left_width_;
+    for (const size_t slot : right_slots_) out[slot].Alias(right != nullptr ? right[slot] : null);
   }
 
-  SqlResult<bool> NextUnmatchedRight(Row* row) {
-    while (KeepsUnmatchedRight() && unmatched_ < rows_.size()) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      const Entry& entry = rows_[unmatched_++];
-      if (entry.matched) continue;
-      row->assign(node_.left->columns.size(), Datum());
-      row->insert(row->end(), entry.row.begin(), entry.row.end());
-      return true;
+  // Writes the next results of the probed rows to output_, and returns their number.
+  SqlResult<size_t> YieldMatches(size_t rows_max) {
+    const bool left_only = YieldsLeftOnly(), marks = KeepsUnmatchedRight();
+    const bool keeps_left = KeepsUnmatchedLeft();
+    size_t count = 0;
+    while (count < rows_max && position_ < probed_.size()) {
+      const Datum* const left = probed_[position_];
+      uint32_t& candidate = candidates_[position_];
+      if (candidate != kNoRow) {
+        const uint32_t right = std::exchange(candidate, next_rows_[candidate]);
+        Combine(left, rows_[right], output_.row(count));
+        if (node_.condition != nullptr) {
+          bool passes = false;
+          SQL_RETURN_IF_ERROR(state_->CheckCancel());
+          SQL_RETURN_IF_ERROR(
+              sql::EvalPredicate(*node_.condition, state_->eval, output_.row(count), &passes));
+          if (!passes) continue;
+        }
+        matched_ = true;
+        if (marks) matched_rows_[right] = true;
+        if (node_.join != Kind::kAnti) ++count;
+        if (!left_only && candidate != kNoRow) continue;
+      } else if (!matched_ && keeps_left) {
+        Combine(left, nullptr, output_.row(count++));
+      }
+      ++position_;
+      matched_ = false;
     }
-    return false;
+    return count;
+  }
+
+  SqlResult<size_t> YieldUnmatchedRight(size_t rows_max) {
+    size_t count = 0;
+    for (; KeepsUnmatchedRight() && count < rows_max && unmatched_ < rows_.size(); ++unmatched_) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      if (!matched_rows_[unmatched_]) Combine(nullptr, rows_[unmatched_], output_.row(count++));
+    }
+    return count;
   }
 
   ExecState* const state_;
@@ -180,17 +245,29 @@ class HashJoinOp final : public Operator {
   OperatorPtr right_source_;
   BatchedInput left_;
   BatchedInput right_;
-  const RowHash hash_;
-  RowMap<std::vector<size_t>> table_;  // positions in rows_
-  std::vector<Entry> rows_;
+  const std::vector<size_t> left_slots_, right_slots_;
+  const size_t left_width_;
+  sql::BatchProjection left_keys_;
+
+  // The right side.
+  sql::KeyTable table_;
+  std::vector<Chain> chains_;  // for each key
+  sql::RowArena rows_;
+  std::vector<uint32_t> next_rows_;  // for each row, the next with its key
+  std::vector<bool> matched_rows_;
   MemoryAccount memory_;
   ChangeDetector params_;
   bool was_split_ = false;  // so the table is not the whole right side
-  bool have_left_ = false, left_done_ = false, matched_ = false;
-  Row left_row_, key_;
-  const std::vector<size_t>* candidates_ = nullptr;
-  size_t position_ = 0;
-  size_t unmatched_ = 0;
+  Row key_;
+
+  // The left rows at hand.
+  sql::RowBatch unprobed_, probed_;
+  std::vector<uint32_t> candidates_;  // for each probed row, the next right row to try
+  size_t position_ = 0;               // in probed_
+  bool matched_ = false;              // the row there
+  bool left_done_ = false;
+  size_t unmatched_ = 0;  // the next right row to look at after that
+  sql::BatchBuffer output_;
 };
 
 }  // namespace

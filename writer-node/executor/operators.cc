@@ -33,6 +33,18 @@ class ProfiledOp final : public Operator {
     return more;
   }
 
+  bool YieldsBatches() const override { return inner_->YieldsBatches(); }
+  void OfferGroupSink(PartialGroupSink* sink) override { inner_->OfferGroupSink(sink); }
+
+  SqlResult<sql::RowBatch> NextBatch() override {
+    const int64_t start = Now();
+    SqlResult<sql::RowBatch> rows = inner_->NextBatch();
+    AddTime(start);
+    starting_ = false;
+    if (rows.ok()) counts_.rows += rows->size();
+    return rows;
+  }
+
  private:
   int64_t Now() const { return profile_.now_us ? profile_.now_us() : 0; }
   void AddTime(int64_t start) {

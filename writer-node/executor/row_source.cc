@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "writer-node/executor/before_images.h"
+#include "writer-node/planner/parallel.h"
 
 namespace borealis::executor {
 
@@ -13,38 +14,34 @@ constexpr uint32_t kFirstPageRows = 32;
 constexpr uint32_t kPageRowsMax = 4096;
 constexpr uint32_t kBytesForRow = 2048;
 constexpr size_t kSparseShare = 8;  // fewer than one row in so many is wanted
+constexpr uint32_t kFirstBatchPageRows = 1024;
 
-std::vector<bool> NeededColumns(const planner::TableAccess& access) {
-  std::vector<bool> needed = access.needed;
-  needed.resize(access.table->columns.size(), access.needed.empty());
-  return needed;
-}
-
-sql::RowDecoder MakeDecoder(const catalog::TableDescriptor& table,
-                            const std::vector<bool>& needed) {
-  std::vector<sql::RowColumn> columns;
-  std::vector<uint32_t> slots;
-  std::vector<sql::RowColumn> all = catalog::RowColumnsOf(table);
-  for (uint32_t i = 0; i < all.size(); i++) {
-    if (!needed[i]) continue;
-    columns.push_back(all[i]);
-    slots.push_back(i);
+// Decodes the first `count` rows. Those that follow are on their way into the cache meanwhile.
+Status DecodeRows(const sql::RowDecoder& decoder, std::span<const txn::RowView> rows, size_t count,
+                  sql::BatchBuffer* buffer) {
+  constexpr size_t kPrefetchedRows = 16;
+  for (size_t i = 0; i < count; ++i) {
+    if (i + kPrefetchedRows < rows.size()) {
+      const ByteView later = rows[i + kPrefetchedRows].value;
+      __builtin_prefetch(later.data());
+      __builtin_prefetch(later.data() + std::min<size_t>(later.size(), 40));
+    }
+    if (decoder.TryBorrowed(rows[i].value, buffer->row(i))) continue;
+    RETURN_IF_ERROR(decoder.Decode(rows[i].value, buffer->row(i)));
   }
-  return sql::RowDecoder(columns, slots);
+  return Status::Ok();
 }
 
 }  // namespace
 
 RowReader::RowReader(ExecState* state, const planner::TableAccess& access)
-    : state_(state),
-      access_(access),
-      codec_(state->codec(access.table)),
-      needed_(NeededColumns(access)),
-      decoder_(MakeDecoder(*access.table, needed_)) {}
+    : state_(state), access_(access), codec_(state->codec(access.table)) {
+  if (!access.decoder) own_decoder_ = planner::MakeRowDecoder(access);
+}
 
 SqlStatus RowReader::Decode(ByteView bytes, Row* row) const {
   row->assign(access_.table->columns.size(), Datum());
-  SQL_RETURN_IF_BASE_ERROR(decoder_.Decode(bytes, row->data()));
+  SQL_RETURN_IF_BASE_ERROR(decoder().Decode(bytes, row->data()));
   return {};
 }
 
@@ -105,9 +102,15 @@ void RangeWalker::Begin(bool backward) {
   }
   done_ = 0;
   page_rows_ = kFirstPageRows;
-  page_.clear();
-  rows_.clear();
+  page_.Clear();
   position_ = 0;
+}
+
+void RangeWalker::StartWithRows(txn::BorrowedPage rows) {
+  ranges_.clear();
+  Begin(false);
+  page_ = std::move(rows);
+  records_ = false;
 }
 
 bool RangeWalker::Seek() {
@@ -128,7 +131,7 @@ bool RangeWalker::Seek() {
   return true;
 }
 
-bool RangeWalker::InRanges(const Bytes& key) const {
+bool RangeWalker::InRanges(ByteView key) const {
   const auto next = std::partition_point(ranges_.begin(), ranges_.end(),
                                          [&](const KeyRange& range) { return range.end <= key; });
   return next != ranges_.end() && next->start <= key;
@@ -136,44 +139,53 @@ bool RangeWalker::InRanges(const Bytes& key) const {
 
 SqlStatus RangeWalker::LoadPage() {
   position_ = 0;
-  const bool entries = !is_primary_ && !entries_only_;
+  records_ = reader_->state()->txn().RecordsReads();
+  if (is_primary_ || entries_only_) return Look();
   // The rows behind the entries of several short ranges are asked for together.
-  const size_t enough =
-      entries && ranges_.size() > 1 ? std::min(page_rows_, kFirstPageRows) : size_t{1};
-  std::vector<txn::KeyValue> found;
+  const size_t enough = ranges_.size() > 1 ? std::min(page_rows_, kFirstPageRows) : size_t{1};
+  std::vector<txn::KeyValue> entries;
   do {
-    SQL_RETURN_IF_ERROR(reader_->state()->CheckCancelNow());
-    SQL_RETURN_IF_ERROR(Look(&found));
-  } while (more_ && found.size() < enough);
-  if (entries) return LoadRowsOfEntries(std::move(found));
-  page_ = std::move(found);
-  return {};
+    SQL_RETURN_IF_ERROR(Look());
+    for (const txn::RowView& entry : page_.rows) {
+      entries.push_back({Bytes(entry.key), Bytes(entry.value)});
+    }
+  } while (more_ && entries.size() < enough);
+  page_.Clear();
+  return LoadRowsOfEntries(std::move(entries));
 }
 
-SqlStatus RangeWalker::Look(std::vector<txn::KeyValue>* found) {
+SqlStatus RangeWalker::Look() {
+  ExecState* const state = reader_->state();
+  page_.Clear();
+  SQL_RETURN_IF_ERROR(state->CheckCancelNow());
   more_ = Seek();
   if (!more_) return {};
   const bool several = ranges_.size() > 1;
   spec_.rows_max = page_rows_;
   // Between the ranges there may be rows of any length that nobody wants.
   spec_.bytes_max = several ? page_rows_ * kBytesForRow : 0;
-  auto page = reader_->state()->txn().Scan(spec_, txn::ReadRecord::kByCaller);
-  if (!page.ok()) return reader_->state()->TxnError(page.status());
-  if (const auto& images = reader_->state()->before_images) images->Restore(spec_, &*page);
-  more_ = page->more;
-  if (more_) (spec_.reverse ? spec_.end : spec_.start) = page->resume;
-  const size_t met = page->rows.size();
+  if (state->before_images != nullptr) {
+    auto page = state->txn().Scan(spec_, txn::ReadRecord::kByCaller);
+    if (!page.ok()) return state->TxnError(page.status());
+    state->before_images->Restore(spec_, &*page);
+    page_.Adopt(std::move(*page));
+  } else if (const Status read =
+                 state->txn().ScanBorrowed(spec_, txn::ReadRecord::kByCaller, &page_);
+             !read.ok()) {
+    return state->TxnError(read);
+  }
+  more_ = page_.more;
+  if (more_) (spec_.reverse ? spec_.end : spec_.start) = page_.resume;
+  const size_t met = page_.rows.size();
   if (several) {
-    std::erase_if(page->rows, [this](const txn::KeyValue& row) { return !InRanges(row.key); });
+    std::erase_if(page_.rows, [this](const txn::RowView& row) { return !InRanges(row.key); });
   }
   // One without rows, where many were deleted, says nothing of how many are wanted. Where most of
   // them lie between the ranges a longer one would be in vain.
   if (met > 0) {
-    const bool dense = page->rows.size() * kSparseShare >= met;
+    const bool dense = page_.rows.size() * kSparseShare >= met;
     page_rows_ = dense ? std::min(page_rows_ * 4, kPageRowsMax) : kFirstPageRows;
   }
-  found->insert(found->end(), std::make_move_iterator(page->rows.begin()),
-                std::make_move_iterator(page->rows.end()));
   return {};
 }
 
@@ -186,7 +198,6 @@ SqlStatus RangeWalker::LoadRowsOfEntries(std::vector<txn::KeyValue> entries) {
     keys.push_back(std::move(key));
   }
   SQL_ASSIGN_OR_RETURN(auto found, reader_->FetchSome(keys, txn::ReadRecord::kByCaller));
-  rows_.clear();
   for (size_t i = 0; i < found.size(); i++) {
     // Entries and rows change in one transaction, so at one snapshot an entry always has its row.
     if (!found[i].has_value()) {
@@ -194,7 +205,7 @@ SqlStatus RangeWalker::LoadRowsOfEntries(std::vector<txn::KeyValue> entries) {
                                     reader_->access().table->name + "\"")
           .WithDetail("The entry's key is " + ToHex(entries[i].key) + ".");
     }
-    rows_.push_back(std::move(*found[i]));
+    entries[i].value = std::move(*found[i]);
   }
   // The next page starts behind the last entry whose row came.
   if (found.size() < entries.size()) {
@@ -205,7 +216,7 @@ SqlStatus RangeWalker::LoadRowsOfEntries(std::vector<txn::KeyValue> entries) {
     (spec_.reverse ? spec_.end : spec_.start) = spec_.reverse ? last : wire::KeyAfter(last);
     page_rows_ = static_cast<uint32_t>(found.size());
   }
-  page_ = std::move(entries);
+  page_.Adopt({std::move(entries), false, {}});
   row_keys_ = std::move(keys);
   return {};
 }
@@ -215,12 +226,11 @@ SqlStatus RangeWalker::LoadRowsOfEntries(std::vector<txn::KeyValue> entries) {
 // that leaves the index's columns alone writes no entry.
 SqlStatus RangeWalker::RecordRow(size_t at) {
   txn::Txn& txn = reader_->state()->txn();
-  if (!txn.RecordsReads()) return {};
-  const Bytes& key = page_[at].key;
+  const ByteView key = page_.rows[at].key;
   while (spec_.reverse ? key < HandedOut().start : key >= HandedOut().end) {
     SQL_RETURN_IF_ERROR(RecordRange());
   }
-  Bytes to = spec_.reverse ? key : wire::KeyAfter(key);
+  Bytes to = spec_.reverse ? Bytes(key) : wire::KeyAfter(key);
   Status status = spec_.reverse ? txn.RecordRead(to, read_to_) : txn.RecordRead(read_to_, to);
   read_to_ = std::move(to);
   if (status.ok() && !is_primary_ && !entries_only_) status = txn.RecordRead(row_keys_[at]);
@@ -235,36 +245,70 @@ SqlStatus RangeWalker::RecordRange() {
   return status.ok() ? SqlStatus() : reader_->state()->TxnError(status);
 }
 
-SqlResult<bool> RangeWalker::Next(Row* row) {
-  while (position_ == page_.size()) {
+SqlResult<bool> RangeWalker::Refill() {
+  while (position_ == page_.rows.size()) {
     if (!more_) {
-      while (reader_->state()->txn().RecordsReads() && done_ < ranges_.size()) {
+      while (done_ < ranges_.size() && reader_->state()->txn().RecordsReads()) {
         SQL_RETURN_IF_ERROR(RecordRange());
       }
       return false;
     }
-    page_.clear();
-    rows_.clear();
-    row_keys_.clear();
     SQL_RETURN_IF_ERROR(LoadPage());
   }
-  SQL_RETURN_IF_ERROR(reader_->state()->CheckCancel());
-  size_t at = position_++;
-  SQL_RETURN_IF_ERROR(RecordRow(at));
-  if (is_primary_) {
-    SQL_RETURN_IF_ERROR(reader_->Decode(page_[at].value, row));
-    return true;
-  }
-  if (!entries_only_) {
-    SQL_RETURN_IF_ERROR(reader_->Decode(rows_[at], row));
-    return true;
-  }
-  row->assign(reader_->access().table->columns.size(), Datum());
-  SQL_RETURN_IF_BASE_ERROR(index_->DecodeColumns(page_[at].key, row->data()));
-  SQL_ASSIGN_OR_RETURN_BASE(Bytes row_key,
-                            reader_->codec().RowKeyOf(*index_, page_[at].key, page_[at].value));
-  SQL_RETURN_IF_BASE_ERROR(reader_->codec().primary().DecodeColumns(row_key, row->data()));
   return true;
+}
+
+SqlResult<bool> RangeWalker::Next(Row* row) {
+  row->assign(reader_->access().table->columns.size(), Datum());
+  return NextInto(row->data(), false);
+}
+
+SqlResult<bool> RangeWalker::NextInto(Datum* row, bool borrow) {
+  if (position_ == page_.rows.size()) {
+    SQL_ASSIGN_OR_RETURN(const bool more, Refill());
+    if (!more) return false;
+  }
+  SQL_RETURN_IF_ERROR(reader_->state()->CheckCancel());
+  const size_t at = position_++;
+  if (records_) SQL_RETURN_IF_ERROR(RecordRow(at));
+  const txn::RowView& found = page_.rows[at];
+  if (entries_only_) {
+    SQL_RETURN_IF_ERROR(ReadEntry(found, row));
+  } else {
+    const sql::RowDecoder& decoder = reader_->decoder();
+    SQL_RETURN_IF_BASE_ERROR(borrow ? decoder.BorrowValues(found.value, row)
+                                    : decoder.Decode(found.value, row));
+  }
+  return true;
+}
+
+SqlStatus RangeWalker::ReadEntry(const txn::RowView& entry, Datum* row) const {
+  SQL_RETURN_IF_BASE_ERROR(index_->DecodeColumns(entry.key, row));
+  SQL_ASSIGN_OR_RETURN_BASE(const Bytes row_key,
+                            reader_->codec().RowKeyOf(*index_, entry.key, entry.value));
+  SQL_RETURN_IF_BASE_ERROR(reader_->codec().primary().DecodeColumns(row_key, row));
+  return {};
+}
+
+SqlResult<sql::RowBatch> RangeWalker::NextBatch(sql::BatchBuffer* buffer) {
+  if (position_ == page_.rows.size()) {
+    // All rows are wanted, so a short first page would only cost another call.
+    if (is_primary_ && ranges_.size() == 1) page_rows_ = std::max(page_rows_, kFirstBatchPageRows);
+    SQL_ASSIGN_OR_RETURN(const bool more, Refill());
+    if (!more) return sql::RowBatch();
+  } else {
+    SQL_RETURN_IF_ERROR(reader_->state()->CheckCancelNow());
+  }
+  const size_t count = std::min(page_.rows.size() - position_, buffer->rows_max());
+  // A row of the primary index records all that lies before it too.
+  for (size_t i = is_primary_ ? count - 1 : 0; records_ && i < count; ++i) {
+    SQL_RETURN_IF_ERROR(RecordRow(position_ + i));
+  }
+  buffer->Reserve(count);
+  const std::span<const txn::RowView> rows = std::span(page_.rows).subspan(position_);
+  SQL_RETURN_IF_BASE_ERROR(DecodeRows(reader_->decoder(), rows, count, buffer));
+  position_ += count;
+  return buffer->First(count);
 }
 
 // Within one prefix of equal columns the next column's encodings are ordered, with all NULLs at one

@@ -25,7 +25,9 @@ class RowReader {
   // The row keys that entries of a unique index name; none where there is no entry.
   SqlResult<std::vector<std::optional<Bytes>>> ResolveEntries(
       const catalog::IndexCodec& index, const std::vector<Bytes>& entry_keys) const;
-  bool needs(int column) const { return needed_[static_cast<size_t>(column)]; }
+  const sql::RowDecoder& decoder() const {
+    return access_.decoder ? *access_.decoder : own_decoder_;
+  }
 
   const catalog::TableCodec& codec() const { return codec_; }
   const planner::TableAccess& access() const { return access_; }
@@ -35,8 +37,7 @@ class RowReader {
   ExecState* const state_;
   const planner::TableAccess& access_;
   const catalog::TableCodec& codec_;
-  std::vector<bool> needed_;
-  sql::RowDecoder decoder_;
+  sql::RowDecoder own_decoder_;  // for an access that is not of a plan
 };
 
 // [start, end) of one index.
@@ -57,16 +58,27 @@ class RangeWalker {
   void Start(Bytes start, Bytes end, bool backward);
   // Ascending, and apart from each other. Backward they are walked from the last one on.
   void Start(std::vector<KeyRange> ranges, bool backward);
+  // Yields these rows of the table instead. They are not recorded as read.
+  void StartWithRows(txn::BorrowedPage rows);
+
   SqlResult<bool> Next(Row* row);
+  // Stores the needed columns of the next row, and leaves the others alone. With `borrow`, the
+  // values are valid until the next call only.
+  SqlResult<bool> NextInto(Datum* row, bool borrow);
+  // Does the same for the next few rows; returns none at the end. Requires !entries_only.
+  SqlResult<sql::RowBatch> NextBatch(sql::BatchBuffer* buffer);
 
  private:
   void Begin(bool backward);
+  // Loads pages until one has a row left. Returns false at the end.
+  SqlResult<bool> Refill();
+  SqlStatus ReadEntry(const txn::RowView& entry, Datum* row) const;
   // Moves on to the next range, unless the walk stands in one. False: there is none.
   bool Seek();
-  bool InRanges(const Bytes& key) const;
+  bool InRanges(ByteView key) const;
   SqlStatus LoadPage();
-  // One scan from where the walk stands; adds what lies in the ranges.
-  SqlStatus Look(std::vector<txn::KeyValue>* found);
+  // One scan from where the walk stands; leaves in page_ what lies in the ranges.
+  SqlStatus Look();
   // Where the rows are large, of the first ones; the page ends there.
   SqlStatus LoadRowsOfEntries(std::vector<txn::KeyValue> entries);
   // Row `at` of the page, and the gap before it, are read.
@@ -85,9 +97,10 @@ class RangeWalker {
   txn::ScanSpec spec_;  // from where the walk stands to the end of its last range
   bool more_ = false;
   uint32_t page_rows_ = 0;
-  std::vector<txn::KeyValue> page_;  // primary: rows; secondary: entries
-  std::vector<Bytes> rows_;          // secondary: the rows the page's entries name
-  std::vector<Bytes> row_keys_;      // theirs
+  // Rows or entries. Where rows are read through entries, it has the entries' keys and the rows.
+  txn::BorrowedPage page_;
+  std::vector<Bytes> row_keys_;  // of the rows behind entries
+  bool records_ = false;         // the page's rows have to be recorded as read
   // Of so many ranges everything was handed out; of the next one what lies before read_to_.
   size_t done_ = 0;
   Bytes read_to_;

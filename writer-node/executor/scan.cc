@@ -6,7 +6,7 @@
 #include "writer-node/executor/key_ranges.h"
 #include "writer-node/executor/point_keys.h"
 #include "writer-node/executor/postings.h"
-#include "writer-node/executor/row_source.h"
+#include "writer-node/executor/range_scan.h"
 
 namespace borealis::executor {
 
@@ -18,11 +18,11 @@ class TableScanOp final : public Operator {
       : state_(state),
         node_(node),
         reader_(state, node),
-        walker_(&reader_, &reader_.codec().primary(), false) {}
+        scan_(node, &reader_, &reader_.codec().primary(), false, node.filter.get()) {}
 
   SqlStatus Open() override {
     Bytes prefix(reader_.codec().primary().prefix());
-    walker_.Start(prefix, wire::PrefixEnd(prefix), node_.backward);
+    scan_.Start({{prefix, wire::PrefixEnd(prefix)}}, node_.backward);
     if (!node_.search) return {};
     found_.clear();
     rows_.clear();
@@ -34,13 +34,18 @@ class TableScanOp final : public Operator {
   }
 
   SqlResult<bool> Next(Row* row) override {
+    if (postings_ == nullptr) return scan_.Next(row);
     for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, postings_ != nullptr ? NextFound(row) : walker_.Next(row));
+      SQL_ASSIGN_OR_RETURN(bool more, NextFound(row));
       if (!more) return false;
       SQL_ASSIGN_OR_RETURN(bool passes, state_->Passes(node_.filter, *row));
       if (passes) return true;
     }
   }
+
+  bool YieldsBatches() const override { return state_->allows_batches() && !node_.search; }
+  SqlResult<sql::RowBatch> NextBatch() override { return scan_.NextBatch(); }
+  void OfferGroupSink(PartialGroupSink* sink) override { scan_.set_sink(sink); }
 
  private:
   static constexpr size_t kFirstBatch = 32, kBatchMax = 1024;
@@ -75,8 +80,8 @@ class TableScanOp final : public Operator {
   ExecState* const state_;
   const planner::TableScan& node_;
   RowReader reader_;
-  RangeWalker walker_;
-  // The state of a search. Without postings, the walker reads the whole table.
+  RangeScan scan_;
+  // The state of a search. Without postings, the scan reads the whole table.
   std::unique_ptr<Postings> postings_;
   std::optional<Bytes> from_;  // none at the end
   size_t batch_ = 0;
@@ -91,6 +96,11 @@ class IndexScanOp final : public Operator {
       : state_(state), node_(node), reader_(state, node) {
     AddConditions(node);
     for (const planner::IndexRange& alternative : node.alternatives) AddConditions(alternative);
+    // With several parts, a row is tested once it is known to be new.
+    const sql::Expr* filter = parts_.size() == 1 ? node.filter.get() : nullptr;
+    for (Part& part : parts_) {
+      part.scan = std::make_unique<RangeScan>(node, &reader_, part.index, node.index_only, filter);
+    }
   }
 
   SqlStatus Open() override {
@@ -106,34 +116,39 @@ class IndexScanOp final : public Operator {
       for (const KeyRange& range : ranges) {
         SQL_RETURN_IF_ERROR(Charge(sizeof(KeyRange) + range.start.size() + range.end.size()));
       }
-      part.walker->Start(std::move(ranges), node_.backward);
+      part.scan->Start(std::move(ranges), node_.backward);
     }
     return {};
   }
 
   SqlResult<bool> Next(Row* row) override {
+    if (parts_.size() == 1) return parts_[0].scan->Next(row);
     while (current_ < parts_.size()) {
-      SQL_ASSIGN_OR_RETURN(const bool more, parts_[current_].walker->Next(row));
+      SQL_ASSIGN_OR_RETURN(const bool more, parts_[current_].scan->Next(row));
       if (!more) {
         ++current_;
         continue;
       }
-      if (parts_.size() > 1) {
-        const auto [key, first] = seen_.insert(reader_.codec().PrimaryKey(row->data()));
-        if (!first) continue;
-        SQL_RETURN_IF_ERROR(Charge(2 * sizeof(Bytes) + key->size()));
-      }
+      const auto [key, first] = seen_.insert(reader_.codec().PrimaryKey(row->data()));
+      if (!first) continue;
+      SQL_RETURN_IF_ERROR(Charge(2 * sizeof(Bytes) + key->size()));
       SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(node_.filter, *row));
       if (passes) return true;
     }
     return false;
   }
 
+  bool YieldsBatches() const override {
+    return state_->allows_batches() && parts_.size() == 1 && !node_.index_only;
+  }
+  SqlResult<sql::RowBatch> NextBatch() override { return parts_[0].scan->NextBatch(); }
+  void OfferGroupSink(PartialGroupSink* sink) override { parts_[0].scan->set_sink(sink); }
+
  private:
   // What is read by one index.
   struct Part {
     const catalog::IndexCodec* index = nullptr;
-    std::unique_ptr<RangeWalker> walker;
+    std::unique_ptr<RangeScan> scan;
     std::vector<const planner::IndexRange*> conditions;
   };
 
@@ -142,8 +157,7 @@ class IndexScanOp final : public Operator {
     const auto known = std::find_if(parts_.begin(), parts_.end(),
                                     [index](const Part& part) { return part.index == index; });
     if (known != parts_.end()) return known->conditions.push_back(&conditions);
-    parts_.push_back(
-        {index, std::make_unique<RangeWalker>(&reader_, index, node_.index_only), {&conditions}});
+    parts_.push_back({index, nullptr, {&conditions}});
   }
 
   SqlStatus Charge(size_t bytes) {

@@ -46,16 +46,32 @@ class SortOp final : public Operator {
                       ? static_cast<size_t>(*limit) + static_cast<size_t>(offset.value_or(0))
                       : SIZE_MAX);
     SQL_RETURN_IF_ERROR(child_->Open());
-    for (Row row;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(&row));
-      if (!more) return sorter_.Sort();
-      SQL_RETURN_IF_ERROR(sorter_.Add(row));
-    }
+    SQL_RETURN_IF_ERROR(child_->YieldsBatches() ? AddBatches() : AddRows());
+    return sorter_.Sort();
   }
 
   SqlResult<bool> Next(Row* row) override { return sorter_.Next(row); }
 
  private:
+  SqlStatus AddRows() {
+    for (Row row;;) {
+      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(&row));
+      if (!more) return {};
+      SQL_RETURN_IF_ERROR(sorter_.Add(row));
+    }
+  }
+
+  SqlStatus AddBatches() {
+    for (;;) {
+      SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, child_->NextBatch());
+      if (rows.empty()) return {};
+      for (const Datum* row : rows) {
+        SQL_RETURN_IF_ERROR(state_->CheckCancel());
+        SQL_RETURN_IF_ERROR(sorter_.Add({row, node_.child->columns.size()}));
+      }
+    }
+  }
+
   ExecState* const state_;
   const planner::Sort& node_;
   OperatorPtr child_;
@@ -83,17 +99,8 @@ SqlResult<std::optional<int64_t>> EvalCount(ExecState* state, const sql::ExprPtr
 RowLess::RowLess(const std::vector<planner::SortKey>& keys, const std::vector<sql::Type>& types) {
   for (const planner::SortKey& key : keys) {
     const size_t slot = static_cast<size_t>(key.slot);
-    keys_.push_back({slot, types[slot], key.descending, key.nulls_first});
+    keys_.push_back({slot, sql::ValueOrder(types[slot]), key.descending, key.nulls_first});
   }
-}
-
-int RowLess::Compare(const Row& a, const Row& b) const {
-  for (const Key& key : keys_) {
-    const int order =
-        sql::CompareForSort(key.type, a[key.slot], b[key.slot], key.descending, key.nulls_first);
-    if (order != 0) return order;
-  }
-  return 0;
 }
 
 std::vector<planner::SortKey> KeysOfSlots(const std::vector<int>& slots) {

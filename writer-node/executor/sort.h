@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "common/sql/batch/value_order.h"
 #include "writer-node/executor/state.h"
 
 namespace borealis::executor {
@@ -13,13 +14,24 @@ class RowLess {
  public:
   // As many types as a row has values.
   RowLess(const std::vector<planner::SortKey>& keys, const std::vector<sql::Type>& types);
-  int Compare(const Row& a, const Row& b) const;
+  int Compare(const Datum* a, const Datum* b) const {
+    for (const Key& key : keys_) {
+      const Datum &x = a[key.slot], &y = b[key.slot];
+      if (x.is_null() || y.is_null()) {
+        if (x.is_null() != y.is_null()) return x.is_null() == key.nulls_first ? -1 : 1;
+      } else if (const int order = key.order.Compare(x, y); order != 0) {
+        return key.descending ? -order : order;
+      }
+    }
+    return 0;
+  }
+  int Compare(const Row& a, const Row& b) const { return Compare(a.data(), b.data()); }
   bool operator()(const Row& a, const Row& b) const { return Compare(a, b) < 0; }
 
  private:
   struct Key {
     size_t slot = 0;
-    sql::Type type;
+    sql::ValueOrder order;
     bool descending = false;
     bool nulls_first = false;
   };

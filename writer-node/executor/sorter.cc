@@ -19,17 +19,17 @@ void Sorter::Reset(size_t keep) {
   position_ = 0;
 }
 
-SqlStatus Sorter::Add(const Row& row) {
+SqlStatus Sorter::Add(std::span<const Datum> row) {
   const auto less = std::cref(less_);
   if (rows_.size() == keep_) {
-    if (keep_ == 0 || !less(row, rows_.front())) return {};
+    if (keep_ == 0 || less_.Compare(row.data(), rows_.front().data()) >= 0) return {};
     std::pop_heap(rows_.begin(), rows_.end(), less);
-    rows_.back() = row;
+    rows_.back().assign(row.begin(), row.end());
     std::push_heap(rows_.begin(), rows_.end(), less);
     return {};
   }
-  SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(row)));
-  rows_.push_back(row);
+  SQL_RETURN_IF_ERROR(memory_.Charge(sizeof(Row) + sql::BytesOfValues(row.data(), row.size())));
+  rows_.emplace_back(row.begin(), row.end());
   if (rows_.size() == keep_) std::make_heap(rows_.begin(), rows_.end(), less);
   // Runs grow with their number, so that the pages of the merge take no more than one run did.
   const bool full = memory_.bytes() > runs_.size() * kSpillPageBytes &&

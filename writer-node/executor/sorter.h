@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "writer-node/executor/sort.h"
@@ -19,7 +20,7 @@ class Sorter {
 
   // Forgets all rows. Only the first `keep` of the next result have to be right.
   void Reset(size_t keep = SIZE_MAX);
-  SqlStatus Add(const Row& row);
+  SqlStatus Add(std::span<const Datum> row);
   // Follows the last Add().
   SqlStatus Sort();
   // Returns false at the end.

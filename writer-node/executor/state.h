@@ -6,6 +6,8 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "common/env/loop_lock.h"
+#include "common/sql/batch/row_batch.h"
 #include "common/sql/coerce.h"
 #include "common/sql/expr.h"
 #include "writer-node/catalog/row_keys.h"
@@ -20,6 +22,8 @@ using sql::SqlResult;
 using sql::SqlStatus;
 using sql::TypesOf;
 
+class PartialGroupSink;
+
 // A node of a running plan. Open() may be called again: the node then starts over, with the
 // internal parameters as they are now. Next() after its end, or before Open(), is not called.
 class Operator {
@@ -28,6 +32,14 @@ class Operator {
   virtual SqlStatus Open() = 0;
   // False at the end. The row is overwritten; its storage is reused from call to call.
   virtual SqlResult<bool> Next(Row* row) = 0;
+
+  // Batches are computed ahead of their use, so they are only for a parent that reads all rows. It
+  // calls NextBatch() instead of Next() for a whole opening, and only if YieldsBatches().
+  virtual bool YieldsBatches() const { return false; }
+  // Returns an empty batch at the end.
+  virtual SqlResult<sql::RowBatch> NextBatch() { return sql::InternalError("no batches here"); }
+  // Lets a parallel scan pass groups to its parent instead of their rows (range_scan.h).
+  virtual void OfferGroupSink(PartialGroupSink* /*sink*/) {}
 };
 using OperatorPtr = std::unique_ptr<Operator>;
 
@@ -48,6 +60,8 @@ class ExecState : public sql::SubplanRunner {
   uint64_t rows_affected = 0;
   // The snapshot is the local version: what is read must be certified, so it joins the access list.
   bool certify_reads = false;
+  // The running operator may compute without the loop lock (parallel_operators.h).
+  bool parallel = false;
   // The point get whose keys were locked before it is opened: they are in the access list already.
   const planner::PlanNode* locked_target = nullptr;
   // The changes of rows that this turn has collected. Shared, so that the type may be incomplete.
@@ -61,7 +75,13 @@ class ExecState : public sql::SubplanRunner {
   // memory. The operators of the turn before are gone.
   void ResetForTurn();
 
-  txn::Txn& txn() const { return *context.txn; }
+  // Returns whether the order in which operators work on rows can have no effect.
+  bool allows_batches() const { return !plan.calls_volatile && !plan.code.runs; }
+
+  txn::Txn& txn() const {
+    env::HoldLoopLock();
+    return *context.txn;
+  }
   // The table's codec, made at first use; lives as long as the execution.
   const catalog::TableCodec& codec(const catalog::TablePtr& table);
 
@@ -87,6 +107,7 @@ class ExecState : public sql::SubplanRunner {
   SqlStatus CheckCancelNow();
   // A transaction's failure as the client sees it.
   SqlStatus TxnError(const Status& status) const {
+    env::HoldLoopLock();
     return FromTxn(status, *context.txn, context.snapshot.get());
   }
 

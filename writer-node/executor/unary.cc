@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/sql/batch/batch_eval.h"
 #include "writer-node/binder/family.h"
 #include "writer-node/executor/batched_input.h"
 #include "writer-node/executor/operators.h"
@@ -30,11 +31,22 @@ class FilterOp final : public Operator {
       if (passes) return true;
     }
   }
+  bool YieldsBatches() const override { return child_->YieldsBatches(); }
+  SqlResult<sql::RowBatch> NextBatch() override {
+    if (node_.once) return open_ ? child_->NextBatch() : sql::RowBatch();
+    if (!batches_) batches_.emplace(node_.condition.get(), &state_->eval, PaceOf(state_));
+    for (;;) {
+      SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, child_->NextBatch());
+      SQL_ASSIGN_OR_RETURN(const sql::RowBatch passed, batches_->Apply(rows));
+      if (rows.empty() || !passed.empty()) return passed;
+    }
+  }
 
  private:
   ExecState* const state_;
   const planner::Filter& node_;
   OperatorPtr child_;
+  std::optional<sql::BatchFilter> batches_;
   bool open_ = true;
 };
 
@@ -42,7 +54,20 @@ class ProjectOp final : public Operator {
  public:
   ProjectOp(ExecState* state, const planner::Project& node)
       : state_(state), node_(node), child_(Build(state, *node.child)) {}
-  SqlStatus Open() override { return child_->Open(); }
+  SqlStatus Open() override {
+    pending_ = {};
+    return child_->Open();
+  }
+  bool YieldsBatches() const override { return child_->YieldsBatches(); }
+  SqlResult<sql::RowBatch> NextBatch() override {
+    if (!batches_) {
+      batches_.emplace(sql::BatchProjection::ColumnsOf(node_.exprs), &state_->eval, PaceOf(state_));
+    }
+    if (pending_.empty()) {
+      SQL_ASSIGN_OR_RETURN(pending_, child_->NextBatch());
+    }
+    return batches_->Apply(&pending_);
+  }
   SqlResult<bool> Next(Row* row) override {
     SQL_ASSIGN_OR_RETURN(bool more, child_->Next(&input_));
     if (!more) return false;
@@ -55,6 +80,8 @@ class ProjectOp final : public Operator {
   const planner::Project& node_;
   OperatorPtr child_;
   Row input_;
+  std::optional<sql::BatchProjection> batches_;
+  sql::RowBatch pending_;  // of the child's last batch
 };
 
 class LimitOp final : public Operator {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "writer-node/planner/describe.h"
+#include "writer-node/planner/parallel.h"
 #include "writer-node/planner/planner_impl.h"
 
 namespace borealis::planner {
@@ -141,11 +142,31 @@ class Explainer {
   NodeDescription Describe(const PlanNode& node, bool* qualified) const {
     *qualified |= Children(node).size() > 1 || node.kind == NodeKind::kLookupJoin;
     NodeDescription description = DescribeNode(plan_, node, *qualified);
+    if (node.kind == NodeKind::kTableScan) {
+      DescribeParallel(node, static_cast<const TableScan&>(node), &description);
+    } else if (node.kind == NodeKind::kIndexScan) {
+      DescribeParallel(node, static_cast<const IndexScan&>(node), &description);
+    }
     if (options_.verbose && !node.columns.empty()) {
       description.details.insert(description.details.begin(),
                                  {"Output", ColumnTexts(node, *qualified), true});
     }
     return description;
+  }
+
+  void DescribeParallel(const PlanNode& node, const TableAccess& scan,
+                        NodeDescription* description) const {
+    if (!IsParallel(scan, profile_.parallel_query)) return;
+    description->heading.insert(0, "Parallel ");
+    const std::optional<fragment::Fragment> sent = MakeFragment(scan, nullptr, {});
+    NodeProperty steps{"On Members", {}, true};
+    if (sent && sent->filter != nullptr) steps.values.emplace_back("filter");
+    steps.values.emplace_back(scan.partial_aggregation ? "partial aggregation" : "projection");
+    description->details.push_back(std::move(steps));
+    if (!options_.analyze) return;
+    const NodeProfile measured = Measured(node);
+    description->details.push_back({"Member Pieces", {std::to_string(measured.member_pieces)}});
+    description->details.push_back({"Local Pieces", {std::to_string(measured.local_pieces)}});
   }
 
   NodeProfile Measured(const PlanNode& node) const {

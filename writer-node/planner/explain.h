@@ -16,6 +16,8 @@ struct NodeProfile {
   uint64_t rows = 0;       // of all loops, as are the times
   int64_t startup_us = 0;  // until the first row
   int64_t total_us = 0;
+  uint64_t member_pieces = 0;  // of a parallel scan
+  uint64_t local_pieces = 0;
 };
 
 // What EXPLAIN ANALYZE measures. An execution fills `nodes` (ExecContext::profile), and its caller
@@ -25,6 +27,7 @@ struct Profile {
   std::map<const PlanNode*, NodeProfile> nodes;
   int64_t planning_us = 0;
   int64_t execution_us = 0;
+  std::string parallel_query;  // the session's setting (parallel.h), also without ANALYZE
 };
 
 // Returns the rows of EXPLAIN's answer: the lines of the text format, or one document in any other.

@@ -6,9 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "common/sql/row.h"
 #include "writer-node/planner/plan_node.h"
 
 namespace borealis::planner {
+
+// Whether members may run a scan (parallel.h), and whether that is expected to pay.
+enum class ParallelScan : uint8_t { kNever, kPossible, kCheaper };
 
 // What every access to a stored table has.
 struct TableAccess {
@@ -18,6 +22,11 @@ struct TableAccess {
   ExprPtr filter;            // over the table's row; may be null
   // SELECT ... FOR UPDATE and the target of UPDATE and DELETE: the rows that pass are locked (their
   // accesses recorded) by the node above that changes or locks them; nothing for the scan to do.
+
+  // These are set when the plan is finished.
+  std::optional<sql::RowDecoder> decoder;  // of the needed columns
+  ParallelScan parallel = ParallelScan::kNever;
+  bool partial_aggregation = false;  // members can do that of the Aggregate above
 };
 
 // Asks inverted indexes for the rows that may satisfy `column op argument`, or without an argument

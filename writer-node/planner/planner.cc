@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/planner/parallel.h"
 #include "writer-node/planner/plan_family.h"
 #include "writer-node/planner/plan_modify.h"
 #include "writer-node/planner/select.h"
@@ -115,6 +116,7 @@ std::shared_ptr<Plan> Planner::Run() {
   }
   plan_->code = std::move(statement_->code);
   plan_->point_access_only = !plan_->code.runs && ReadsPointsOnly(*plan_);
+  FinishAccesses(plan_.get());
   CopyDependencies(statement_, plan_.get());
   MakeCodecs(plan_.get());
   return plan_;

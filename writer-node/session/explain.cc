@@ -1,6 +1,7 @@
 // Implements EXPLAIN.
 #include "writer-node/planner/explain.h"
 
+#include "writer-node/planner/parallel.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -38,6 +39,7 @@ sql::SqlStatus Session::RunExplain(const parser::ExplainStmt& stmt, Portal* port
         plan, PlanWithTypes(&inner.query, inner.param_types, snapshot, ScopeFor(*snapshot)));
     SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *snapshot));
   }
+  SQL_ASSIGN_OR_RETURN(profile.parallel_query, settings_.Show(planner::kParallelQuerySetting));
   for (const std::string& line : planner::ExplainPlan(*plan, stmt, profile)) {
     SQL_RETURN_IF_ERROR(portal->kept.Append({sql::Datum::String(line)}));
   }

@@ -105,6 +105,8 @@ void AddOwn(std::vector<SettingDefinition>* all) {
        Choice(kLocks, "borealis.locks", "wait", {"wait", "optimistic"},
               "Whether new transactions wait for other writers' row locks and DDL for table locks, "
               "or conflicts fail at COMMIT."),
+       Choice(kOther, "borealis.parallel_query", "on", {"on", "off", "force"},
+              "Whether storage members run large scans; force has them run all that they can."),
        Milliseconds(kQuorumWait, "borealis.quorum_wait", "10000",
                     "How long to wait for a majority of the storage members.", 1),
        Number(kRetriesMax, "borealis.retries_max", "100", 0, 1000,

@@ -27,6 +27,8 @@ class Client;
 
 namespace borealis::storage_client {
 
+class FragmentClient;
+
 using Milliseconds = std::chrono::milliseconds;
 
 struct KeyValue {
@@ -168,6 +170,8 @@ class Storage {
   // Returns the client for row and table locks across writers, or null if there is none: rows are
   // then locked within this writer only, and tables not at all.
   virtual locks::Client* lock_client() { return nullptr; }
+  // Returns the client for Parallel Query, or null if there is none.
+  virtual FragmentClient* fragment_client() { return nullptr; }
 
   // What this process may yet read at: promised to the members, who drop older versions
   // (docs/design/ garbage.md). `floor` is asked from time to time, on the loop; it says the least

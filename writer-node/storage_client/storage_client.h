@@ -22,6 +22,7 @@
 #include "common/obs/metrics.h"
 #include "writer-node/storage_client/applied_stream.h"
 #include "writer-node/storage_client/commit_pipe.h"
+#include "writer-node/storage_client/fragment_client.h"
 #include "writer-node/storage_client/members.h"
 #include "writer-node/storage_client/peers.h"
 #include "writer-node/storage_client/sequence_client.h"
@@ -104,6 +105,7 @@ class StorageClient final : public Storage {
   Result<LockAnswer> AcquireLock(const LockRequest& request, Milliseconds timeout) override;
   void ReleaseLocks(const std::vector<TxnId>& locks, Milliseconds timeout) override;
   locks::Client* lock_client() override;
+  FragmentClient* fragment_client() override { return &fragments_; }
   void SetReadFloor(ReadFloor floor) override { read_floor_ = std::move(floor); }
   void AddObserver(StreamObserver* observer) override { stream_.AddObserver(observer); }
   void RemoveObserver(StreamObserver* observer) override { stream_.RemoveObserver(observer); }
@@ -192,6 +194,7 @@ class StorageClient final : public Storage {
   std::function<void()> on_fenced_;
   obs::Counter* read_retries_;
   obs::Registry* const metrics_;
+  FragmentClient fragments_{loop_, &members_, &fibers_, metrics_};
   std::unique_ptr<LockLink> lock_link_;  // made at its first use
 };
 

@@ -27,7 +27,8 @@ inline SqlStatus AddToGroups(const CallLayout& call, RowBatch rows, const uint32
     targets[count] = states[groups[i] * stride];
     values[count++] = rows[i];
   }
-  return count == 0 ? SqlStatus() : call.aggregate->add_rows(targets, values, call.arguments, count);
+  return count == 0 ? SqlStatus()
+                    : call.aggregate->add_rows(targets, values, call.arguments, count);
 }
 
 }  // namespace borealis::sql

@@ -95,7 +95,7 @@ bool CompareTexts(const Step& step, RowBatch rows, const EvalContext& context, R
     const std::string_view y = padded ? WithoutBlanks(b.string_value()) : b.string_value();
     const bool packs = equality && x.size() < 8 && y.size() < 8;
     const int order = packs ? PackShortText(x) != PackShortText(y) : x.compare(y);
-    out->values[i] = HoldsForOrder(step.op, order < 0, order > 0);
+    out->values[i] = HoldsForOrder(step.op, order<0, order> 0);
   }
   return true;
 }
@@ -140,12 +140,12 @@ bool CompareRegisters(const Step& step, size_t count, const Register& a, const R
   if (step.operands == DatumKind::kDouble) {
     return ForEachPair(count, a, b, out, [orders](int64_t left, int64_t right, int64_t* result) {
       const auto x = std::bit_cast<double>(left), y = std::bit_cast<double>(right);
-      *result = HoldsForOrder(orders, x < y, x > y);
+      *result = HoldsForOrder(orders, x<y, x> y);
       return std::isunordered(x, y);
     });
   }
   return ForEachAligned(count, a, b, out, [orders](int64_t x, int64_t y, int64_t* result) {
-    *result = HoldsForOrder(orders, x < y, x > y);
+    *result = HoldsForOrder(orders, x<y, x> y);
     return false;
   });
 }

@@ -15,7 +15,7 @@ namespace borealis::sql {
 class KeyTable {
  public:
   static constexpr uint32_t kAbsent = UINT32_MAX;
-  static constexpr size_t kEntryBytes = 64;  // beside the values of the key
+  static constexpr size_t kEntryBytes = 64;   // beside the values of the key
   static constexpr size_t kFirstBytes = 640;  // of a table with one key
 
   struct Hash {

@@ -100,7 +100,8 @@ std::optional<size_t> Program::Add(const Expr& wrapped, bool by_row) {
   const DatumKind kind = RegisterKind(expr.type);
   if (kind == DatumKind::kNull || kind != RegisterKind(wrapped.type)) return {};
   if (IsLeafNode(expr)) {
-    return Push({expr.kind == ExprKind::kColumn ? StepKind::kColumn : StepKind::kScalar, &expr, kind});
+    return Push(
+        {expr.kind == ExprKind::kColumn ? StepKind::kColumn : StepKind::kScalar, &expr, kind});
   }
   const size_t before = steps_.size();
   if (const std::optional<size_t> step = AddTyped(expr, by_row)) return step;
@@ -120,7 +121,8 @@ std::optional<size_t> Program::AddTyped(const Expr& expr, bool by_row) {
   if (!junction && !is_true && expr.kind != ExprKind::kNot) return {};
   std::optional<size_t> last = Add(*expr.args[0], by_row);
   if (last && !junction) {
-    return Push({.kind = is_true ? StepKind::kIsTrue : StepKind::kNot, .expr = &expr, .left = *last});
+    return Push(
+        {.kind = is_true ? StepKind::kIsTrue : StepKind::kNot, .expr = &expr, .left = *last});
   }
   for (size_t i = 1; last && i < expr.args.size(); ++i) {
     const std::optional<size_t> next = Add(*expr.args[i], false);
@@ -138,7 +140,8 @@ std::optional<size_t> Program::AddCall(const Expr& expr, bool by_row) {
   if (expr.routine != nullptr || !f.schema.empty() || f.args.size() != expr.args.size()) return {};
   std::optional<Step> step;
   if (f.args.size() == 2 && !f.op.empty()) step = StepOfOperator(expr);
-  if (f.args.size() == 1 && IsIntegerOid(f.args[0]) && (f.name == "numeric" || f.name == "float8")) {
+  if (f.args.size() == 1 && IsIntegerOid(f.args[0]) &&
+      (f.name == "numeric" || f.name == "float8")) {
     const bool numeric = f.result == oid::kNumeric;
     step = Step{numeric ? StepKind::kIntToNumeric : StepKind::kIntToDouble, &expr, DatumKind::kInt};
   }

@@ -18,8 +18,8 @@ struct SmallNumeric {
   static std::optional<SmallNumeric> Subtract(SmallNumeric a, SmallNumeric b);
   static std::optional<SmallNumeric> Multiply(SmallNumeric a, SmallNumeric b);
 
-  // Returns the value as numeric(precision, to_scale) holds it, rounded half away from zero; none if
-  // it does not fit, or for a negative scale.
+  // Returns the value as numeric(precision, to_scale) holds it, rounded half away from zero; none
+  // if it does not fit, or for a negative scale.
   std::optional<SmallNumeric> Fitted(int precision, int to_scale) const;
 
   Datum ToDatum() const;

@@ -1,0 +1,232 @@
+#include "writer-node/executor/parallel_scan.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <utility>
+
+#include "common/base/checksum.h"
+#include "common/env/fiber.h"
+#include "writer-node/planner/explain.h"
+#include "writer-node/planner/parallel.h"
+#include "writer-node/storage_client/fragment_client.h"
+
+namespace borealis::executor {
+namespace {
+
+constexpr size_t kParallelRangesMax = 64;
+constexpr size_t kPiecesPerWorker = 2;  // so that a member need not wait for its next
+constexpr uint32_t kPieceRows = 32768;
+// A forced scan begins with small pieces, so that small tables are cut too.
+constexpr uint32_t kForcedPieceRows = 16;
+constexpr env::Duration kCancelCheckInterval = std::chrono::milliseconds(10);
+
+uint64_t HashOfRanges(const std::vector<KeyRange>& ranges) {
+  Bytes all;
+  for (const KeyRange& range : ranges) {
+    PutString(&all, range.start);
+    PutString(&all, range.end);
+  }
+  return Hash64(all);
+}
+
+// Returns whether the pool holds most of the ranges, or should come to hold them.
+bool PrefersPool(const txn::Txn& txn, storage_client::FragmentClient* client, double rows,
+                 const std::vector<KeyRange>& ranges) {
+  bool complete = true;
+  uint64_t held_rows = 0, capacity = 0;
+  for (const KeyRange& range : ranges) {
+    const txn::Residency held = txn.ResidencyOf(range.start, range.end);
+    complete = complete && held.complete;
+    held_rows += held.held_rows;
+    capacity = held.capacity_bytes;
+  }
+  if (complete || static_cast<double>(held_rows) >= rows * 0.8) return true;
+  return capacity > 0 && client->IsRepeated(HashOfRanges(ranges), capacity / 2);
+}
+
+}  // namespace
+
+struct ParallelScan::Answer {
+  Pieces::iterator piece;
+  size_t worker = 0;
+  Result<Bytes> payload;
+};
+
+struct ParallelScan::Inbox {
+  explicit Inbox(env::Loop& loop) : arrived(loop) {}
+  env::FiberEvent arrived;
+  std::vector<Answer> answers;
+};
+
+ParallelScan::ParallelScan(ExecState* state, const planner::PlanNode& node,
+                           storage_client::FragmentClient* client)
+    : state_(state),
+      node_(node),
+      client_(client),
+      inbox_(std::make_shared<Inbox>(env::CurrentFiberLoop())) {}
+
+SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(ExecState* state,
+                                                             const planner::PlanNode& node,
+                                                             const planner::TableAccess& access,
+                                                             const planner::Aggregate* aggregate,
+                                                             const std::vector<KeyRange>& ranges) {
+  std::unique_ptr<ParallelScan> scan;
+  txn::Txn& txn = state->txn();
+  sql::SessionContext* const session = state->context.session;
+  storage_client::FragmentClient* const client = txn.storage()->fragment_client();
+  if (client == nullptr || session == nullptr || ranges.size() > kParallelRangesMax) return scan;
+  const auto setting = session->GetSetting(planner::kParallelQuerySetting, true);
+  if (!setting.ok() || !planner::IsParallel(access, setting->value_or(""))) return scan;
+  const bool forced = *setting == "force";
+  const auto written = [&](const KeyRange& range) {
+    return txn.HasWritesIn(range.start, range.end);
+  };
+  if (std::ranges::any_of(ranges, written)) return scan;
+  if (!forced && PrefersPool(txn, client, node.cost, ranges)) return scan;
+
+  // What fails here is left out of the fragment, and fails again if a row comes to it.
+  const auto evaluate = [state](const sql::Expr& expr) -> std::optional<Datum> {
+    SqlResult<Datum> value = state->Eval(expr);
+    return value.ok() ? std::optional(std::move(*value)) : std::nullopt;
+  };
+  std::optional<fragment::Fragment> made = planner::MakeFragment(access, aggregate, evaluate);
+  if (!made) made = planner::MakeFragment(access, nullptr, evaluate);
+  if (!made) return scan;
+  made->unicode = session->UnicodeAware();
+  const Result<Version> version = state->txn().EnsureSnapshot();
+  if (!version.ok()) return state->TxnError(version.status());
+
+  scan.reset(new ParallelScan(state, node, client));
+  scan->version_ = *version;
+  scan->fragment_ = fragment::EncodeFragment(*made);
+  scan->aggregates_ = made->aggregates;
+  scan->forced_ = forced;
+  scan->ranges_hash_ = HashOfRanges(ranges);
+  for (const MemberId member : client->Workers()) scan->workers_.push_back({member});
+  for (const KeyRange& range : ranges) {
+    if (const Status noted = txn.NoteRangeRead(range.start, range.end); !noted.ok()) {
+      return state->TxnError(noted);
+    }
+    scan->pieces_.push_back({range});
+  }
+  return scan;
+}
+
+SqlResult<bool> ParallelScan::Next(Part* part) {
+  for (;;) {
+    env::HoldLoopLock();  // other fibers fill the inbox
+    for (Answer& answer : std::exchange(inbox_->answers, {})) Accept(std::move(answer));
+    if (pieces_.empty()) {
+      if (all_remote_ && !forced_) client_->NoteScan(ranges_hash_, bytes_read_);
+      return false;
+    }
+    Dispatch();
+    if (pieces_.front().stage == Stage::kAnswered || pieces_.front().stage == Stage::kLocal) {
+      SQL_RETURN_IF_ERROR(TakeFirst(part));
+      return true;
+    }
+    const Status waited = inbox_->arrived.WaitFor(kCancelCheckInterval);
+    if (state_->context.session != nullptr) {
+      SQL_RETURN_IF_ERROR(state_->context.session->CheckCancel());
+    }
+    if (waited.code() == Code::kCancelled) return sql::FromStatus(waited);
+  }
+}
+
+// The first piece always goes out; the others wait while the buffered results are large.
+void ParallelScan::Dispatch() {
+  if (std::ranges::all_of(workers_, &Worker::failed)) {
+    if (pieces_.front().stage == Stage::kWaiting) pieces_.front().stage = Stage::kLocal;
+    return;
+  }
+  for (auto piece = pieces_.begin(); piece != pieces_.end(); ++piece) {
+    if (piece != pieces_.begin() && buffered_bytes_ > state_->work_memory()) return;
+    if (piece->stage != Stage::kWaiting) continue;
+    Worker* const worker = ChooseWorker();
+    if (worker == nullptr) return;
+    Send(piece, worker);
+  }
+}
+
+ParallelScan::Worker* ParallelScan::ChooseWorker() {
+  Worker* best = nullptr;
+  for (Worker& worker : workers_) {
+    if (worker.failed || worker.running == kPiecesPerWorker) continue;
+    if (best == nullptr ||
+        std::pair(worker.running, worker.sent) < std::pair(best->running, best->sent)) {
+      best = &worker;
+    }
+  }
+  return best;
+}
+
+void ParallelScan::Send(Pieces::iterator piece, Worker* worker) {
+  const size_t doublings = std::min<size_t>(sent_++ / 4, 16);
+  const uint32_t rows = forced_ ? std::min(kForcedPieceRows << doublings, kPieceRows) : kPieceRows;
+  piece->stage = Stage::kSent;
+  ++worker->running;
+  ++worker->sent;
+  client_->Start(worker->member,
+                 fragment::EncodeFragmentRequest(
+                     {version_, piece->range.start, piece->range.end, rows, fragment_}),
+                 [inbox = inbox_, piece,
+                  index = static_cast<size_t>(worker - workers_.data())](Result<Bytes> payload) {
+                   inbox->answers.push_back({piece, index, std::move(payload)});
+                   inbox->arrived.Notify();
+                 });
+}
+
+void ParallelScan::Accept(Answer answer) {
+  Worker& worker = workers_[answer.worker];
+  --worker.running;
+  const Status status = answer.payload.ok() ? Store(answer.piece, std::move(*answer.payload))
+                                            : answer.payload.status();
+  if (status.ok()) return;
+  // These are about the piece, and every member would say the same. Any other is about the member.
+  const bool of_piece = status.code() == Code::kInvalidArgument ||
+                        status.code() == Code::kBelowHorizon ||
+                        status.code() == Code::kDeadlineExceeded;
+  answer.piece->stage = of_piece ? Stage::kLocal : Stage::kWaiting;
+  worker.failed = worker.failed || !of_piece;
+}
+
+Status ParallelScan::Store(Pieces::iterator piece, Bytes payload) {
+  auto kept = std::make_shared<const Bytes>(std::move(payload));
+  ASSIGN_OR_RETURN(const fragment::Reply reply, fragment::DecodeFragmentReply(*kept));
+  if (!reply.rest.empty() &&
+      (reply.rest.front() <= piece->range.start || reply.rest.back() >= piece->range.end)) {
+    return Corruption("a member has cut a piece outside its range");
+  }
+  for (auto key = reply.rest.rbegin(); key != reply.rest.rend(); ++key) {
+    KeyRange range{Bytes(*key), std::exchange(piece->range.end, Bytes(*key))};
+    pieces_.insert(std::next(piece), Piece{std::move(range)});
+  }
+  bytes_read_ += reply.bytes_read;
+  buffered_bytes_ += kept->size();
+  piece->stage = Stage::kAnswered;
+  piece->records = reply.records;
+  piece->reply = std::move(kept);
+  return Status::Ok();
+}
+
+SqlStatus ParallelScan::TakeFirst(Part* part) {
+  Piece piece = std::move(pieces_.front());
+  pieces_.pop_front();
+  part->is_local = piece.stage == Stage::kLocal;
+  part->range = std::move(piece.range);
+  part->records.Clear();
+  all_remote_ = all_remote_ && !part->is_local;
+  if (planner::Profile* profile = state_->context.profile) {
+    planner::NodeProfile& counts = profile->nodes[&node_];
+    ++(part->is_local ? counts.local_pieces : counts.member_pieces);
+  }
+  if (part->is_local) return {};
+  buffered_bytes_ -= piece.reply->size();
+  part->records.pins.push_back(piece.reply);
+  ByteReader in(piece.records);
+  while (in.left() > 0) part->records.rows.push_back({{}, in.Take(in.Varint())});
+  return in.ok() ? SqlStatus() : SqlStatus("XX001", "a member has sent malformed rows");
+}
+
+}  // namespace borealis::executor

@@ -1,0 +1,54 @@
+// Reads the rows in ranges of one index that pass a filter: one at a time or in batches, and here
+// or on the members. Internal to the executor.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "common/sql/batch/batch_eval.h"
+#include "writer-node/executor/parallel_scan.h"
+#include "writer-node/executor/row_source.h"
+
+namespace borealis::executor {
+
+// Takes the groups that members have aggregated, in the place of their rows.
+class PartialGroupSink {
+ public:
+  virtual ~PartialGroupSink() = default;
+  virtual const planner::Aggregate& aggregate_node() const = 0;
+  // `record` is a group as in fragment::Reply. All earlier rows of the scan have been returned.
+  virtual SqlStatus MergeGroup(ByteView record) = 0;
+};
+
+class RangeScan {
+ public:
+  // `filter` may be null. Borrows all.
+  RangeScan(const planner::PlanNode& node, const RowReader* reader,
+            const catalog::IndexCodec* index, bool entries_only, const sql::Expr* filter);
+
+  // The sink is used by NextBatch() only.
+  void set_sink(PartialGroupSink* sink) { sink_ = sink; }
+  // As RangeWalker::Start().
+  void Start(std::vector<KeyRange> ranges, bool backward);
+  // As Operator's. NextBatch() requires that `entries_only` is false.
+  SqlResult<bool> Next(Row* row);
+  SqlResult<sql::RowBatch> NextBatch();
+
+ private:
+  // Gives the walker the next part of the ranges. Returns false at the end.
+  SqlResult<bool> Advance();
+
+  const planner::PlanNode& node_;
+  const RowReader* const reader_;
+  ExecState* const state_;
+  const sql::Expr* const condition_;
+  RangeWalker walker_;
+  sql::BatchBuffer rows_;
+  sql::BatchFilter filter_;
+  PartialGroupSink* sink_ = nullptr;
+  std::vector<KeyRange>
+      undecided_;  // until the first row is asked for, of a scan that may be parallel
+  std::unique_ptr<ParallelScan> parallel_;
+};
+
+}  // namespace borealis::executor
