@@ -15,6 +15,8 @@ namespace {
 constexpr size_t kMergedRowsMax = 8192;
 constexpr size_t kMergedBytesMax = 4u << 20;  // of own values in a page
 constexpr size_t kKeysAtOnce = 4096;          // of one request
+// So many keys of one index are noted for DDL as one range, as they would soon be anyway.
+constexpr size_t kKeysNotedAsRange = 512;
 // A row is never cut: everybody's commits wait while one travels, and members take no request of
 // more than wire::kRequestBytesMax.
 constexpr size_t kRowBytesMax = 64u << 20;
@@ -263,8 +265,14 @@ Result<std::vector<std::optional<Bytes>>> Txn::GetSome(std::span<const Bytes> ke
       return Internal("reader answered a wrong number of values");
     }
   }
+  bool noted = false;
+  if (stored.size() >= kKeysNotedAsRange) {
+    const auto [low, high] = std::minmax_element(missing.begin(), missing.end());
+    noted = high->starts_with(wire::IndexPrefixOf(*low));
+    if (noted) NoteRead(*low, wire::KeyAfter(*high));
+  }
   for (size_t i = 0; i < stored.size(); ++i) {
-    NoteRead(missing[i]);
+    if (!noted) NoteRead(missing[i]);
     if (record == ReadRecord::kFetched) RETURN_IF_ERROR(RecordRead(missing[i]));
     out[positions[i]] = std::move(stored[i]);
   }
