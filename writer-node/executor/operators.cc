@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/family_scan.h"
+#include "writer-node/executor/parallel_operators.h"
 #include "writer-node/planner/explain.h"
 
 namespace borealis::executor {
@@ -132,12 +134,17 @@ OperatorPtr BuildByKind(ExecState* state, const planner::PlanNode& node) {
   return BuildChange(state, static_cast<const planner::DmlNode&>(node));
 }
 
-}  // namespace
-
-OperatorPtr Build(ExecState* state, const planner::PlanNode& node) {
+OperatorPtr BuildProfiled(ExecState* state, const planner::PlanNode& node) {
   OperatorPtr built = BuildByKind(state, node);
   if (state->context.profile == nullptr) return built;
   return std::make_unique<ProfiledOp>(state->context.profile, node, std::move(built));
+}
+
+}  // namespace
+
+OperatorPtr Build(ExecState* state, const planner::PlanNode& node) {
+  return env::InLoopGroup() ? BuildForLoopGroup(state, node, BuildProfiled)
+                            : BuildProfiled(state, node);
 }
 
 }  // namespace borealis::executor

@@ -7,6 +7,7 @@
 
 #include "common/base/checksum.h"
 #include "common/env/fiber.h"
+#include "common/env/loop_lock.h"
 #include "writer-node/planner/explain.h"
 #include "writer-node/planner/parallel.h"
 #include "writer-node/storage_client/fragment_client.h"
@@ -93,6 +94,7 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(ExecState* state,
   std::optional<fragment::Fragment> made = planner::MakeFragment(access, aggregate, evaluate);
   if (!made) made = planner::MakeFragment(access, nullptr, evaluate);
   if (!made) return scan;
+  env::HoldLoopLock();  // a sub-select may have released it
   made->unicode = session->UnicodeAware();
   const Result<Version> version = state->txn().EnsureSnapshot();
   if (!version.ok()) return state->TxnError(version.status());
@@ -114,6 +116,7 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(ExecState* state,
 }
 
 SqlResult<bool> ParallelScan::Next(Part* part) {
+  env::HoldLoopLock();
   for (;;) {
     env::HoldLoopLock();  // other fibers fill the inbox
     for (Answer& answer : std::exchange(inbox_->answers, {})) Accept(std::move(answer));

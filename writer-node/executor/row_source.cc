@@ -157,7 +157,6 @@ SqlStatus RangeWalker::LoadPage() {
 SqlStatus RangeWalker::Look() {
   ExecState* const state = reader_->state();
   page_.Clear();
-  SQL_RETURN_IF_ERROR(state->CheckCancelNow());
   more_ = Seek();
   if (!more_) return {};
   const bool several = ranges_.size() > 1;
@@ -174,6 +173,8 @@ SqlStatus RangeWalker::Look() {
              !read.ok()) {
     return state->TxnError(read);
   }
+  // After the read, which needs the loop lock, so that the page is decoded without it.
+  SQL_RETURN_IF_ERROR(state->CheckCancelNow());
   more_ = page_.more;
   if (more_) (spec_.reverse ? spec_.end : spec_.start) = page_.resume;
   const size_t met = page_.rows.size();

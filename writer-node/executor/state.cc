@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/give_way.h"
 #include "writer-node/executor/subplan.h"
 
@@ -77,6 +78,7 @@ SqlStatus ExecState::CheckCancel() {
 SqlStatus ExecState::CheckCancelNow() {
   // A short statement never gets here, so it is not failed for the memory that others use.
   constexpr uint32_t kChecksPerMemoryCheck = 32;
+  if (parallel) env::ReleaseLoopLock();
   GiveWay();
   if (++slow_checks_ % kChecksPerMemoryCheck == 0) SQL_RETURN_IF_ERROR(CheckWriterMemory());
   return context.session == nullptr ? SqlStatus() : context.session->CheckCancel();
