@@ -1,7 +1,7 @@
 // Assigns to variables and to their parts.
 //
-// An array that only its variable holds is changed in place. Otherwise a loop that fills one would
-// take time in the square of its length.
+// An array or record that only its variable holds is changed in place. Otherwise a loop that fills
+// an array would take time in the square of its length.
 #include <algorithm>
 #include <utility>
 
@@ -91,11 +91,18 @@ SqlStatus Frame::StoreField(std::span<const Step> path, const std::string& name,
   const auto found = std::ranges::find(*fields, field, &sql::RecordField::name);
   if (found == fields->end())
     return {"42703", "record \"" + name + "\" has no field \"" + field + "\""};
+  const auto position = static_cast<size_t>(found - fields->begin());
+  // A longer path has subscripts to evaluate, which may read the record.
+  sql::RecordValue* own =
+      path.size() == 1 && !record->is_null() ? record->unshared_record() : nullptr;
+  if (own != nullptr && own->definition == type.definition && position < own->fields.size()) {
+    return StorePart({}, field, found->type, std::move(value), &own->fields[position]);
+  }
   std::vector<Datum> changed =
       record->is_null() ? std::vector<Datum>() : record->record_value().fields;
   changed.resize(fields->size());
-  SQL_RETURN_IF_ERROR(StorePart(path.subspan(1), field, found->type, std::move(value),
-                                &changed[static_cast<size_t>(found - fields->begin())]));
+  SQL_RETURN_IF_ERROR(
+      StorePart(path.subspan(1), field, found->type, std::move(value), &changed[position]));
   *record = Datum::Record(type.definition, std::move(changed));
   return {};
 }

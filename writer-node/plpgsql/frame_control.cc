@@ -132,7 +132,7 @@ SqlStatus Frame::Exec(const ForRange& loop) {
   const auto within = [&](int64_t i) { return loop.reverse ? i >= last : i <= last; };
   bool more = true;
   for (int64_t i = first; more && within(i); i += loop.reverse ? -step : step) {
-    values_[static_cast<size_t>(loop.variable)] = Datum::Int(i);
+    values_[static_cast<size_t>(loop.variable)].SetInt(i);
     SQL_ASSIGN_OR_RETURN(more, Iterate(loop.id, loop.body));
   }
   SetFound(within(first));
