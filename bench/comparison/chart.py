@@ -15,7 +15,9 @@ INK, MUTED, GRID, PAPER = "#1f2933", "#616e7c", "#e4e7eb", "#ffffff"
 FASTER, SLOWER, AGAINST_GALERA = "#1b8a7a", "#e0913a", "#7b6fc4"
 
 
-def text(x: float, y: float, words: str, fill: str = INK, anchor: str = "start", **font: int) -> str:
+def text(
+    x: float, y: float, words: str, fill: str = INK, anchor: str = "start", **font: int
+) -> str:
     """`font` takes `size` and `weight`."""
     style = "".join(f' font-{name}="{value}"' for name, value in font.items())
     place = f'x="{x:.1f}" y="{y:.1f}" text-anchor="{anchor}"'
@@ -60,7 +62,9 @@ class Axis:
 
 def heading() -> list[str]:
     parts = [
-        text(MARGIN, 36, "Throughput relative to PostgreSQL with two standbys", size=19, weight=600),
+        text(
+            MARGIN, 36, "Throughput relative to PostgreSQL with two standbys", size=19, weight=600
+        ),
         text(RATIO_RIGHT, TOP - 20, "ratio", MUTED, "end", size=12),
         text(OURS_RIGHT, TOP - 20, "Borealis/s", MUTED, "end", size=12),
         text(PEER_RIGHT, TOP - 20, "peer/s", MUTED, "end", size=12),

@@ -58,7 +58,9 @@ def costs_of(results: Results, row: str) -> Costs | None:
 
     def median(combine: Callable[[list[float]], float], role: str, field: str = "cpu_us") -> float:
         return statistics.median(
-            combine([server[field] for server in sample["servers"] if server["role"] == role] or [0])
+            combine(
+                [server[field] for server in sample["servers"] if server["role"] == role] or [0]
+            )
             for sample in samples
         )
 

@@ -29,7 +29,11 @@ class Driver(Generator):
 
 def driver_command(settings: Settings, ports: Sequence[int]) -> list[object]:
     servers = ",".join(f"127.0.0.1:{port}" for port in ports)
-    options = [f"--servers={servers}", f"--warehouses={WAREHOUSES}", f"--percent={settings.percent}"]
+    options = [
+        f"--servers={servers}",
+        f"--warehouses={WAREHOUSES}",
+        f"--percent={settings.percent}",
+    ]
     return [settings.build / "bin" / "borealis-bench-tpcc", *options]
 
 
