@@ -8,11 +8,11 @@ from .system import BOREALIS, WRITERS, PostgresProtocolSystem
 
 
 class ConfiguredProcesses(Processes):
-    """Gives the writers a parameter file, which can change before a restart."""
+    writer_flags: tuple[str, ...] = ()
 
     def cluster(self, *arguments: object) -> str:
         if arguments[0] == "up":
-            arguments += (f"--writer-flag=--config={self.directory}.yaml",)
+            arguments += tuple(f"--writer-flag={flag}" for flag in self.writer_flags)
         return str(super().cluster(*arguments))
 
 
@@ -22,7 +22,9 @@ class Borealis(PostgresProtocolSystem):
     def __init__(self, settings: Settings) -> None:
         directory = settings.scratch / "borealis"
         self.cluster = ConfiguredProcesses(directory, settings.build, settings.members, WRITERS)
+        # Unlike the flags, this file can change before a restart.
         self.parameters = directory.with_suffix(".yaml")
+        self.cluster.writer_flags = (f"--config={self.parameters}", *settings.writer_flags)
         self.read_leases = False
 
     def start(self) -> None:

@@ -8,7 +8,7 @@ from .system import BOREALIS, GALERA, POSTGRES
 from .tables import measured_rows, multiple, number
 
 WIDTH, TOP, LINE, GROUP_GAP, BOTTOM = 920, 112, 25, 9, 44
-MARGIN, PLOT_LEFT, PLOT_RIGHT = 24, 300, 690
+MARGIN, PLOT_LEFT, PLOT_RIGHT = 24, 300, 676
 RATIO_RIGHT, OURS_RIGHT, PEER_RIGHT = 745, 824, 896
 INK, MUTED, GRID, PAPER = "#1f2933", "#616e7c", "#e4e7eb", "#ffffff"
 # These stay distinct for readers with a red-green deficiency.

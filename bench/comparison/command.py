@@ -27,6 +27,7 @@ def add_options(parser: argparse.ArgumentParser) -> list[argparse.Action]:
         add("--warm-up", type=int, default=1, help="seconds of load before each sample"),
         add("--percent", type=int, default=100, help="size of the data sets other than pgbench's"),
         add("--members", type=int, choices=(1, 3, 6), default=6, help="fewer only for trial runs"),
+        add("--writer-flag", action="append", default=[], metavar="FLAG", help="for each writer"),
         add("--no-build", action="store_true", help="use the preset's programs as they are"),
         add("--report", nargs="+", type=pathlib.Path, metavar="JSON", help="merge saved runs"),
         add("--chart", type=pathlib.Path, metavar="SVG", help="draw the chart into this file"),
@@ -55,7 +56,7 @@ def options_text(settings: Settings) -> str:
         ("members", settings.members, 6),
     ):
         text += f" --{option} {value}" if value != default else ""
-    return text
+    return text + "".join(f" --writer-flag={flag}" for flag in settings.writer_flags)
 
 
 def install_and_build(args: argparse.Namespace, chosen: list[rows.Row]) -> None:
@@ -85,6 +86,7 @@ def measure(args: argparse.Namespace, chosen: list[rows.Row]) -> list[results.Re
             scale=args.scale,
             percent=args.percent,
             members=args.members,
+            writer_flags=tuple(args.writer_flag),
         )
         date, options = time.strftime("%Y-%m-%d"), options_text(settings)
         log.add("run", date=date, commit=commit(), hardware=hardware(), options=options)

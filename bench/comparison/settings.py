@@ -16,6 +16,7 @@ class Settings:
     scale: int  # pgbench's
     percent: int  # of the full size of the other data sets
     members: int
+    writer_flags: tuple[str, ...] = ()
 
     def rows(self, full_size: int) -> int:
         return full_size * self.percent // 100
