@@ -110,7 +110,7 @@ inline bool ForEachPair(size_t count, const Register& a, const Register& b, Regi
     const bool null = a.nulls[i] | b.nulls[i];
     int64_t value = 0;
     const bool fails = apply(a.values[i], b.values[i], &value);
-    failed |= fails & !null;
+    failed |= fails && !null;
     out->values[i] = null ? 0 : value;
     out->nulls[i] = null;
   }
@@ -204,8 +204,8 @@ void CombineTruth(int64_t decides, size_t count, const Register& a, const Regist
                   Register* out) {
   for (size_t i = 0; i < count; ++i) {
     const bool decided =
-        (!a.nulls[i] & (a.values[i] == decides)) | (!b.nulls[i] & (b.values[i] == decides));
-    out->nulls[i] = !decided & (a.nulls[i] | b.nulls[i]);
+        (!a.nulls[i] && a.values[i] == decides) || (!b.nulls[i] && b.values[i] == decides);
+    out->nulls[i] = !decided && (a.nulls[i] || b.nulls[i]);
     out->values[i] = decides != 0 ? a.values[i] | b.values[i] : a.values[i] & b.values[i];
   }
 }
