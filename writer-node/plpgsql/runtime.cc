@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/env/loop_lock.h"
 #include "common/sql/coerce.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/parser/parser.h"
@@ -109,7 +108,6 @@ SqlResult<std::shared_ptr<Instance>> Runtime::InstanceFor(const catalog::Routine
   if (known != instances_.end() && known->second->catalog_number == host_->Catalog()->number() &&
       !anonymous)
     return known->second;
-  env::HoldLoopLock();  // for the binder
   SQL_ASSIGN_OR_RETURN(std::shared_ptr<const Program> program, ProgramFor(routine));
   SQL_ASSIGN_OR_RETURN(
       std::shared_ptr<Instance> instance,

@@ -89,6 +89,7 @@ sql::SqlResult<catalog::SnapshotPtr> Session::StrongCatalog() {
 
 binder::BindOptions Session::BindOptionsFor(const catalog::SnapshotPtr& catalog,
                                             std::string_view text) {
+  env::HoldLoopLock();
   return MakeBindOptions(catalog, ScopeFor(*catalog), text);
 }
 
