@@ -26,12 +26,17 @@ bool IsLeaseSwitch(const raft::Entry& entry) {
 // that entry, decided or not. All of a new leader's log is durable, since its own vote is.
 bool Replica::MayInheritLeases() const {
   if (machine_->read_leases()) return true;
-  const LogIndex first = machine_->index().Next();
-  const LogIndex last = log_->LastIndex();
-  if (first > last) return false;
-  const auto entries = log_->Entries(first, last.Next(), kLeaseSearchBytesMax);
-  return !entries.ok() || entries->back().index < last ||
-         std::ranges::any_of(*entries, IsLeaseSwitch);
+  const LogIndex end = log_->LastIndex().Next();
+  size_t bytes = 0;
+  // The log returns the entries of one segment at a time.
+  for (LogIndex next = machine_->index().Next(); next < end;) {
+    if (bytes >= kLeaseSearchBytesMax) return true;
+    const auto entries = log_->Entries(next, end, kLeaseSearchBytesMax - bytes);
+    if (!entries.ok() || std::ranges::any_of(*entries, IsLeaseSwitch)) return true;
+    for (const raft::Entry& entry : *entries) bytes += entry.Size();
+    next = entries->back().index.Next();
+  }
+  return false;
 }
 
 // Runs before the first entry of a term is sent or written, so before anything can be committed.
