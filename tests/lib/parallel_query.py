@@ -90,8 +90,8 @@ class Generator:
             f"SELECT {', '.join(calls)} {rest}",
             f"SELECT {', '.join(keys + calls)} {rest} GROUP BY {positions} ORDER BY {positions}",
             f"SELECT {', '.join(keys + calls)} {rest} GROUP BY {positions} ORDER BY {positions}",
-            f"SELECT id, doc, span, added, {', '.join(values)} {rest} ORDER BY id {choice(['', 'LIMIT 30'])}",
-            f"SELECT {', '.join(values)}, id {rest} ORDER BY 1 DESC, id LIMIT 50",
+            f"SELECT id, doc, span, added, {', '.join(values)} {rest} ORDER BY facts.id {choice(['', 'LIMIT 30'])}",
+            f"SELECT {', '.join(values)}, id {rest} ORDER BY 1 DESC, facts.id LIMIT 50",
         ])
 
 
