@@ -105,11 +105,9 @@ void AddInternalTriggers(RowMaker& rows, const TableDescriptor& table) {
   for (const ConstraintDescriptor& constraint : table.constraints) {
     if (constraint.type == ConstraintType::kForeignKey) AddCheckTriggers(rows, table, constraint);
     if (!constraint.owns_index() || !constraint.deferrable) continue;
-    const bool primary = constraint.type == ConstraintType::kPrimaryKey;
     AddInternalTrigger(
         rows, table, constraint,
-        {InternalTrigger::kOnInsert,
-         primary ? "PK_ConstraintTrigger_" : "Unique_ConstraintTrigger_", kUniqueRecheckFunction,
+        {InternalTrigger::kOnInsert, "Unique_ConstraintTrigger_", kUniqueRecheckFunction,
          kTriggerOnInsert | kTriggerOnUpdate, 0, IndexOidIn(table, constraint.index), true});
   }
 }
