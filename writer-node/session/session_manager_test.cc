@@ -17,8 +17,8 @@ struct Writer {
         reader(&storage),
         txns(&storage, &reader),
         catalog(&txns),
-        sessions({&loop, &env::SystemRandom(), &txns, &catalog, nullptr, obs::Logger()}, metrics,
-                 {}) {}
+        sessions({&loop, {}, &env::SystemRandom(), &txns, &catalog, nullptr, obs::Logger()},
+                 metrics, {}) {}
   ~Writer() { sessions.Stop(); }
   void Load() {
     const Status status = sessions.LoadMockSecret(std::chrono::seconds(1));
