@@ -84,6 +84,7 @@ class Script {
         {"restart", &Script::Restart},     {"status", &Script::ShowStatus},
         {"raft-log", &Script::ShowLog},    {"applied", &Script::ShowApplied},
         {"old-disk", &Script::OldDisk},    {"unreachable", &Script::Unreachable},
+        {"widen", &Script::Widen},         {"commit-limit", &Script::CommitLimit},
         {"trim", &Script::Trim},           {"inflight", &Script::Inflight},
         {"step", &Script::StepRaw},        {"change", &Script::Change},
         {"config", &Script::ShowConfig},   {"join", &Script::Join},
@@ -152,6 +153,8 @@ class Script {
   void Transfer() { Say(Node(0).raft->TransferLeadership(Id(1))); }
   void Release() { Node(0).raft->SendHeldBack(); }
   void Feed() { Node(0).raft->SetFeeding(true); }
+  void Widen() { Node(0).raft->WidenReads(); }
+  void CommitLimit() { Node(0).raft->SetCommitLimit(LogIndex(std::stoull(args_.at(1)))); }
   void Unreachable() { Node(0).raft->OnUnreachable(Id(1)); }
   void Inflight() { Node(0).raft->SetInflightLimit(std::stoi(args_.at(1)), 1 << 20); }
   void Trim() { Node(0).Trim(LogIndex(std::stoull(args_.at(1)))); }
