@@ -76,7 +76,7 @@ Status Map(const rocksdb::Status& s, std::string_view what) {
 
 rocksdb::Options RocksStore::DbOptions(const Options& options) {
   rocksdb::Options db;
-  if (env_ != nullptr) db.env = env_;
+  db.env = ingest_env_.get();
   db.info_log = log_;
   db.create_if_missing = true;
   db.create_missing_column_families = true;

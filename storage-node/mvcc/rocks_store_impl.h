@@ -16,6 +16,7 @@
 #include "storage-node/mvcc/key_format.h"
 #include "storage-node/mvcc/large_records.h"
 #include "storage-node/mvcc/rocks_garbage.h"
+#include "storage-node/mvcc/rocks_ingest_env.h"
 #include "storage-node/mvcc/rocks_log.h"
 #include "storage-node/mvcc/state_format.h"
 
@@ -149,6 +150,7 @@ class RocksStore final : public Store {
   }
 
   rocksdb::Env* const env_;  // null: the machine's
+  const std::unique_ptr<rocksdb::Env> ingest_env_ = MakeIngestEnv(env_);
   Options options_;
   KeyComparator comparator_;
   DeadDeletes deletes_;

@@ -19,7 +19,6 @@
 namespace borealis::mvcc::rocks {
 namespace {
 
-constexpr std::string_view kIngestPrefix = "ingest-";
 // Keys of one index share so many bytes. It only guides where files are cut.
 constexpr size_t kRunPrefixBytes = 9;
 constexpr size_t kOwnFileBytesMin = 1u << 20;
