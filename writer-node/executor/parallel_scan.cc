@@ -17,6 +17,7 @@ namespace {
 
 constexpr size_t kParallelRangesMax = 64;
 constexpr size_t kPiecesPerWorker = 2;  // so that a member need not wait for its next
+constexpr double kShareMax = 1.1;       // of the mean number of pieces, for one member
 constexpr uint32_t kPieceRows = 32768;
 // A forced scan begins with small pieces, so that small tables are cut too.
 constexpr uint32_t kForcedPieceRows = 16;
@@ -153,9 +154,19 @@ void ParallelScan::Dispatch() {
 }
 
 ParallelScan::Worker* ParallelScan::ChooseWorker() {
+  // A quick member takes more than its share, but not much more, as it also serves commits and
+  // reads. The one with the fewest pieces is always below this bound.
+  double sent = 0, alive = 0;
+  for (const Worker& worker : workers_) {
+    if (worker.failed) continue;
+    sent += static_cast<double>(worker.sent);
+    ++alive;
+  }
+  const double sent_max = sent / alive * kShareMax + 1;
   Worker* best = nullptr;
   for (Worker& worker : workers_) {
     if (worker.failed || worker.running == kPiecesPerWorker) continue;
+    if (static_cast<double>(worker.sent) >= sent_max) continue;
     if (best == nullptr ||
         std::pair(worker.running, worker.sent) < std::pair(best->running, best->sent)) {
       best = &worker;
