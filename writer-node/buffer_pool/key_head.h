@@ -30,6 +30,7 @@ struct LongHead {
     middle = GetU64BE(bytes.data() + 8);
     low = GetU64BE(bytes.data() + 16);
   }
+  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 flags the generated comparison with 0.
   friend auto operator<=>(const LongHead&, const LongHead&) = default;
 
   uint64_t high = 0;

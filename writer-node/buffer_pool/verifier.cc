@@ -6,7 +6,7 @@
 namespace borealis::buffer_pool {
 
 Verifier::Verifier(Reader* checked, storage_client::Storage* storage, obs::Registry* metrics,
-                   obs::Logger logger)
+                   const obs::Logger& logger)
     : checked_(checked),
       members_(storage),
       logger_(logger),

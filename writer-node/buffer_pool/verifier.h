@@ -13,7 +13,7 @@ namespace borealis::buffer_pool {
 class Verifier final : public Reader {
  public:
   Verifier(Reader* checked, storage_client::Storage* storage, obs::Registry* metrics,
-           obs::Logger logger);
+           const obs::Logger& logger);
 
   Result<std::optional<Bytes>> Get(Version version, ByteView key) override;
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,

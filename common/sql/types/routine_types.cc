@@ -1,7 +1,7 @@
 // Defines the types that the signatures of user-defined functions need.
 #include <utility>
 
-#include "common/sql/datum.h"
+#include "common/sql/io.h"
 #include "common/sql/registry.h"
 
 namespace borealis::sql {
