@@ -55,8 +55,9 @@ TEST(Application, FindsLostDoubledAndRefusedTransactionsAndViolations) {
 
 TEST(Arrivals, KeepTheirRateHoweverLateClientsAsk) {
   const env::MonotonicTime start, late = start + std::chrono::hours(1);
-  Arrivals arrivals(start, 1000, 1);
-  for (int n = 1; n < 10'000; n++) arrivals.Next(late);
+  Arrivals arrivals(1000, 1);
+  arrivals.Next(start);
+  for (int n = 2; n < 10'000; n++) arrivals.Next(late);
   EXPECT_NEAR(std::chrono::duration<double>(arrivals.Next(late) - start).count(), 10, 0.4);
 }
 

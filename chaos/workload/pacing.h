@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <mutex>
+#include <optional>
 
 #include "common/env/clock.h"
 #include "common/env/random.h"
@@ -14,15 +15,15 @@ namespace borealis::chaos {
 class Arrivals {
  public:
   // With a rate of 0, each transaction arrives when a client asks for it.
-  Arrivals(env::MonotonicTime start, int64_t per_second, uint64_t seed)
-      : start_(start), per_second_(per_second), random_(seed) {}
+  Arrivals(int64_t per_second, uint64_t seed) : per_second_(per_second), random_(seed) {}
 
+  // The first call starts the process.
   env::MonotonicTime Next(env::MonotonicTime now);
 
  private:
-  const env::MonotonicTime start_;
   const int64_t per_second_;
   std::mutex mu_;
+  std::optional<env::MonotonicTime> start_;  // guarded by mu_
   env::SeededRandom random_;  // guarded by mu_
   double seconds_ = 0;        // guarded by mu_
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <latch>
 #include <nlohmann/json.hpp>
 
 #include "chaos/workload/application.h"
@@ -30,7 +31,8 @@ constexpr WorkloadType kWorkloadTypes[] = {{"Bank", MakeBank},
 // Holds the schedule that the clients share, and what they measure.
 struct Traffic {
   Traffic(const WorkloadOptions& options, env::MonotonicTime start)
-      : arrivals(start, options.rate, options.seed),
+      : arrivals(options.rate, options.seed),
+        logins(options.clients),
         surge_from(start + options.duration / 3),
         surge_until(options.surge > 1 ? surge_from + options.duration / 3 : surge_from) {
     latency.MeasureBetween(start, env::MonotonicTime::max());
@@ -38,6 +40,7 @@ struct Traffic {
   }
 
   Arrivals arrivals;
+  std::latch logins;  // of the clients that are there from the start
   const env::MonotonicTime surge_from, surge_until;
   LoadMeter latency, surge_latency;
   std::atomic<uint64_t> connected{0};
@@ -62,6 +65,8 @@ void RunClient(WorkloadRun& run, CheckedWorkload& workload, Traffic& traffic, in
   if (session.Get() != nullptr && (!surges || clock.Monotonic() < traffic.surge_until)) {
     traffic.connected++;
   }
+  // At a fixed rate, transactions would otherwise queue up behind the first logins.
+  if (!surges && run.options.rate > 0) traffic.logins.arrive_and_wait();
   int64_t id = client * kIdsPerClient;
   // Clients that only ever move on end up on one writer after a few faults: nothing conflicts
   // across writers any more, and that writer's absence looks like the cluster's. Knocking at one

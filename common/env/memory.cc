@@ -78,25 +78,45 @@ HeapTrimmer::~HeapTrimmer() {
 
 // The slack is what is resident but not allocated. Part of it cannot be returned (stacks, pages
 // that are partly in use), so only its growth since the last trim counts.
+//
+// Measuring it takes many milliseconds in a large heap. That gets only a small share of the time,
+// unless the process has grown or has just finished some work.
 void HeapTrimmer::Run() {
-  constexpr int64_t kSlackGrowthBytes = 16 << 20;
-  const std::unique_ptr<File> statm = OpenKernelFile("/proc/self/statm");
-  const auto slack = [&statm] {
-    const struct mallinfo2 heap = mallinfo2();
-    return static_cast<int64_t>(AnonymousResidentBytes(statm.get()) - heap.uordblks - heap.hblkhd);
-  };
+  constexpr int64_t kGrowthBytes = 16 << 20;
   constexpr std::chrono::milliseconds kLookEvery(500);
+  constexpr int kPausePerMeasurement = 1000;
+  const std::unique_ptr<File> statm = OpenKernelFile("/proc/self/statm");
+  const auto resident = [&statm] {
+    return static_cast<int64_t>(AnonymousResidentBytes(statm.get()));
+  };
+  int64_t measured_resident = 0;
+  MonotonicTime due;
+  const auto slack = [&] {
+    const MonotonicTime began = SystemClock().Monotonic();
+    const struct mallinfo2 heap = mallinfo2();
+    const Duration pause = (SystemClock().Monotonic() - began) * kPausePerMeasurement;
+    due = began + std::min<Duration>(pause, std::chrono::seconds(10));
+    measured_resident = resident();
+    return measured_resident - static_cast<int64_t>(heap.uordblks + heap.hblkhd);
+  };
   int64_t lowest = slack();
   Duration cpu = ProcessCpuTime();
+  bool busy = false;
   std::unique_lock lock(mu_);
   while (!wake_.wait_for(lock, kLookEvery, [this] { return stopping_; })) {
-    const Duration before = std::exchange(cpu, ProcessCpuTime());
-    if (cpu - before > kLookEvery / 20 && has_large_work_ && has_large_work_()) continue;
-    const int64_t now = slack();
-    lowest = std::min(lowest, now);
-    if (now - lowest < kSlackGrowthBytes) continue;
-    malloc_trim(0);
-    lowest = slack();
+    const Duration used = ProcessCpuTime() - cpu;
+    const bool was_busy = std::exchange(busy, used > kLookEvery / 20);
+    const bool wanted = (was_busy && !busy) || SystemClock().Monotonic() >= due ||
+                        resident() - measured_resident >= kGrowthBytes;
+    if (wanted && !(busy && has_large_work_ && has_large_work_())) {
+      const int64_t now = slack();
+      lowest = std::min(lowest, now);
+      if (now - lowest >= kGrowthBytes) {
+        malloc_trim(0);
+        lowest = slack();
+      }
+    }
+    cpu = ProcessCpuTime();  // without this thread's own work
   }
 }
 

@@ -44,7 +44,7 @@ class ResidentMemory {
 // merges them all in one go, which holds up its thread after a large statement.
 void MergeFreedMemoryAtOnce();
 
-// While it exists, a thread returns freed memory to the operating system within a second. glibc
+// While it exists, a thread returns freed memory to the operating system within seconds. glibc
 // does so by itself only at the top of a heap.
 //
 // To find free memory, glibc walks all free chunks under the heap's lock. In the middle of large

@@ -66,12 +66,15 @@ std::vector<Queues::Blocker> Queues::Blockers(const Entry& entry, const Waiter& 
 }
 
 bool Queues::Covers(const Owner& owner, ByteView key, LockKind kind) const {
-  const auto entry = entries_.find(key);
-  if (entry == entries_.end()) return false;
-  const auto holder = FindOwner(entry->second.holders, owner);
-  return holder != entry->second.holders.end() && AnyKind(holder->kinds, [&](LockKind held) {
-           return (wire::ConflictingKinds(kind) & ~wire::ConflictingKinds(held)) == 0;
-         });
+  const auto keys = held_.find(owner);
+  if (keys == held_.end() || keys->second.empty() || key > keys->second.rbegin()->first) {
+    return false;
+  }
+  const auto found = keys->second.find(key);
+  if (found == keys->second.end()) return false;
+  return AnyKind(FindOwner(found->second->second.holders, owner)->kinds, [&](LockKind held) {
+    return (wire::ConflictingKinds(kind) & ~wire::ConflictingKinds(held)) == 0;
+  });
 }
 
 bool Queues::HasConflict(const Session& session, ByteView key, LockKind kind) const {
@@ -81,6 +84,15 @@ bool Queues::HasConflict(const Session& session, ByteView key, LockKind kind) co
                              [&](const Holder& holder) { return Blocks(holder, session, kind); });
 }
 
+// A statement mostly locks its keys in ascending order, and the hints then spare all searches.
+Queues::Entries::iterator Queues::EntryFor(const Owner& owner, const Bytes& key) {
+  const auto keys = held_.find(owner);
+  if (keys == held_.end() || keys->second.empty()) return entries_.try_emplace(key).first;
+  const Entries::iterator greatest = keys->second.rbegin()->second;
+  const bool is_last = greatest == std::prev(entries_.end());
+  return entries_.try_emplace(is_last ? entries_.end() : std::next(greatest), key);
+}
+
 void Queues::Grant(Entries::iterator entry, const Owner& owner, LockKind kind) {
   std::vector<Holder>& holders = entry->second.holders;
   if (const auto holder = FindOwner(holders, owner); holder != holders.end()) {
@@ -88,7 +100,8 @@ void Queues::Grant(Entries::iterator entry, const Owner& owner, LockKind kind) {
     return;
   }
   holders.push_back({owner, wire::KindBit(kind)});
-  held_[owner].insert(entry->first);
+  Held& keys = held_[owner];
+  keys.try_emplace(keys.end(), entry->first, entry);
 }
 
 std::vector<Queues::Holder> Queues::RangeHolders(ByteView key) const {
@@ -114,7 +127,7 @@ void Queues::EnterRangeHolders(Entries::iterator entry, const Owner& asker, Lock
   if (const auto held = held_.find(asker); held != held_.end()) {
     const Bytes prefix = RangePrefix(entry->first);
     const auto range = held->second.lower_bound(prefix);
-    if (range != held->second.end() && range->starts_with(prefix)) return;
+    if (range != held->second.end() && range->first.starts_with(prefix)) return;
   }
   for (const Holder& holder : holders) {
     if (!Blocks(holder, asker.session, kind)) continue;
@@ -126,7 +139,7 @@ void Queues::EnterRangeHolders(Entries::iterator entry, const Owner& asker, Lock
 }
 
 bool Queues::TryLock(const Owner& owner, const LockItem& item) {
-  const auto entry = entries_.try_emplace(item.key).first;
+  const auto entry = EntryFor(owner, item.key);
   EnterRangeHolders(entry, owner, item.kind);
   if (!entry->second.holders.empty() || !entry->second.queue.empty()) {
     const size_t place = PlaceInQueue(entry->second, owner.session);
@@ -139,7 +152,7 @@ bool Queues::TryLock(const Owner& owner, const LockItem& item) {
 void Queues::Hold(const Owner& owner, const LockItem& item) {
   may_have_ranges_ = (may_have_ranges_ && !entries_.empty()) ||
                      (wire::IsRowLock(item.kind) && item.key.starts_with(RangePrefix(item.key)));
-  Grant(entries_.try_emplace(item.key).first, owner, item.kind);
+  Grant(EntryFor(owner, item.key), owner, item.kind);
 }
 
 void Queues::Enqueue(const Owner& owner, const LockItem& item) {
@@ -206,8 +219,7 @@ void Queues::ReleaseAll(const Owner& owner) {
   Dequeue(owner);
   const auto held = held_.extract(owner);
   if (held.empty()) return;
-  for (const ByteView key : held.mapped()) {
-    const auto entry = entries_.find(key);
+  for (const auto& [key, entry] : held.mapped()) {
     entry->second.holders.erase(FindOwner(entry->second.holders, owner));
     Changed(entry);
   }
@@ -272,8 +284,9 @@ bool Queues::VisitEntry(const Entries::value_type& entry, const Visitor& visit) 
 void Queues::VisitOwner(const Owner& owner, const Visitor& visit) const {
   const auto held = held_.find(owner);
   if (held == held_.end()) return;
-  for (const ByteView key : held->second) {
-    const wire::LockKinds kinds = FindOwner(entries_.find(key)->second.holders, owner)->kinds;
+  for (const auto& key_and_entry : held->second) {
+    const ByteView key = key_and_entry.first;
+    const wire::LockKinds kinds = FindOwner(key_and_entry.second->second.holders, owner)->kinds;
     if (AnyKind(kinds, [&](LockKind kind) { return !visit(owner, key, kind); })) return;
   }
 }

@@ -98,6 +98,7 @@ class Queues {
     std::vector<Waiter> queue;
   };
   using Entries = std::map<Bytes, Entry, std::less<>>;
+  using Held = std::map<ByteView, Entries::iterator>;  // the views point into the entries
 
   static bool Blocks(const Holder& holder, const Session& session, LockKind kind);
   static size_t PlaceInQueue(const Entry& entry, const Session& session);
@@ -107,12 +108,14 @@ class Queues {
   // Returns the holders of the ranges that contain the row's key.
   std::vector<Holder> RangeHolders(ByteView key) const;
   void EnterRangeHolders(Entries::iterator entry, const Owner& asker, LockKind kind);
+  // Returns the key's entry, which may be new.
+  Entries::iterator EntryFor(const Owner& owner, const Bytes& key);
   void Grant(Entries::iterator entry, const Owner& owner, LockKind kind);
   // Erases an entry that is unused, or remembers it for Serve().
   void Changed(Entries::iterator entry);
 
   Entries entries_;
-  std::map<Owner, std::set<ByteView>> held_;  // the views point into entries_
+  std::map<Owner, Held> held_;
   std::map<Owner, Entries::iterator> waiting_;
   std::set<Bytes> changed_;
   bool may_have_ranges_ = false;

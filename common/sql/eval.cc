@@ -1,4 +1,4 @@
-// The evaluator. One function for each kind of node; integer comparison and addition, which most
+// The evaluator. One function for each kind of node; integer comparison and arithmetic, which most
 // conditions are made of, run inline (Function::fast).
 #include <algorithm>
 
@@ -15,48 +15,42 @@ constexpr size_t kArgsInline = 4;
 // As many items make PostgreSQL hash a list.
 constexpr size_t kSortedItemsMin = 9;
 
-SqlStatus IntOutOfRange(const char* type) {
-  return SqlStatus("22003", std::string(type) + " out of range");
+// Returns false where the function's body has to run, which reports all errors.
+[[gnu::always_inline]] inline bool TryArithmetic(uint8_t op, int64_t x, int64_t y, int64_t* v) {
+  switch (op) {
+    case kFastInt4Add:
+      return (*v = x + y) == static_cast<int32_t>(x + y);
+    case kFastInt4Sub:
+      return (*v = x - y) == static_cast<int32_t>(x - y);
+    case kFastInt4Mul:
+      return (*v = x * y) == static_cast<int32_t>(x * y);
+    case kFastInt8Add:
+      return !__builtin_add_overflow(x, y, v);
+    case kFastInt8Sub:
+      return !__builtin_sub_overflow(x, y, v);
+    case kFastInt8Mul:
+      return !__builtin_mul_overflow(x, y, v);
+    case kFastIntDiv:
+    case kFastIntMod:
+      if (y <= 0) return false;  // a positive divisor overflows no type
+      *v = op == kFastIntDiv ? x / y : x % y;
+      return true;
+    default:
+      return false;
+  }
 }
 
-// Requires both of kind kInt.
-inline SqlStatus RunFast(uint8_t op, int64_t x, int64_t y, Datum* out) {
-  int64_t v = 0;
-  switch (op) {
-    case kFastIntEq:
-      out->SetBool(x == y);
-      return {};
-    case kFastIntNe:
-      out->SetBool(x != y);
-      return {};
-    case kFastIntLt:
-      out->SetBool(x < y);
-      return {};
-    case kFastIntLe:
-      out->SetBool(x <= y);
-      return {};
-    case kFastIntGt:
-      out->SetBool(x > y);
-      return {};
-    case kFastIntGe:
-      out->SetBool(x >= y);
-      return {};
-    case kFastInt4Add:
-    case kFastInt4Sub:
-      v = op == kFastInt4Add ? x + y : x - y;
-      if (v != static_cast<int32_t>(v)) return IntOutOfRange("integer");
-      break;
-    case kFastInt8Add:
-      if (__builtin_add_overflow(x, y, &v)) return IntOutOfRange("bigint");
-      break;
-    case kFastInt8Sub:
-      if (__builtin_sub_overflow(x, y, &v)) return IntOutOfRange("bigint");
-      break;
-    default:
-      return InternalError("unknown inlined function");
+[[gnu::always_inline]] inline bool TryFast(uint8_t op, int64_t x, int64_t y, Datum* out) {
+  if (op > kFastIntGe) {
+    int64_t v = 0;
+    if (!TryArithmetic(op, x, y, &v)) return false;
+    out->SetInt(v);
+    return true;
   }
-  out->SetInt(v);
-  return {};
+  // By FastOp: whether it holds if x is less than (bit 0), equal to (1) or greater than (2) y.
+  static constexpr uint8_t kOrders[] = {0, 2, 1 | 4, 1, 1 | 2, 4, 4 | 2};
+  out->SetBool((kOrders[op] & (x < y ? 1 : x == y ? 2 : 4)) != 0);
+  return true;
 }
 
 SqlStatus RunBody(const Expr& e, EvalContext& context, const Datum* args, size_t n, Datum* out) {
@@ -127,8 +121,9 @@ inline const Datum* LeafValue(const Expr& e, const EvalContext& context, const D
 inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left, const Datum& right,
                          Datum* out) {
   if (e.function->fast != kFastNone && left.kind() == DatumKind::kInt &&
-      right.kind() == DatumKind::kInt) {
-    return RunFast(e.function->fast, left.int_value(), right.int_value(), out);
+      right.kind() == DatumKind::kInt &&
+      TryFast(e.function->fast, left.int_value(), right.int_value(), out)) {
+    return {};
   }
   Datum args[2];
   args[0].Alias(left);
@@ -136,9 +131,9 @@ inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left,
   return RunBody(e, context, args, 2, out);
 }
 
-// Calls a function that has an inlined form, without copying operands that are leaves.
-[[gnu::noinline]] SqlStatus EvalFastCall(const Expr& e, EvalContext& context, const Datum* row,
-                                         Datum* out) {
+// Calls a binary function without copying operands that are leaves.
+[[gnu::noinline]] SqlStatus EvalBinaryCall(const Expr& e, EvalContext& context, const Datum* row,
+                                           Datum* out) {
   const Datum* const left = LeafValue(*e.args[0], context, row);
   const Datum* const right = LeafValue(*e.args[1], context, row);
   if (left != nullptr && right != nullptr) return Compare(e, context, *left, *right, out);
@@ -152,6 +147,37 @@ inline SqlStatus Compare(const Expr& e, EvalContext& context, const Datum& left,
     operands[i] = &computed[i];
   }
   return Compare(e, context, *operands[0], *operands[1], out);
+}
+
+// Computes integer arithmetic over leaves, up to kDepth operators deep. It has no effects, so the
+// caller can start over if it returns false.
+template <int kDepth>
+[[gnu::always_inline]] inline bool TryInteger(const Expr& e, const EvalContext& context,
+                                              const Datum* row, int64_t* v) {
+  if (const Datum* leaf = LeafValue(e, context, row)) {
+    if (leaf->kind() != DatumKind::kInt) return false;
+    *v = leaf->int_value();
+    return true;
+  }
+  if constexpr (kDepth > 0) {
+    int64_t x = 0, y = 0;
+    return e.kind == ExprKind::kCall && e.function->fast > kFastIntGe &&
+           TryInteger<kDepth - 1>(*e.args[0], context, row, &x) &&
+           TryInteger<kDepth - 1>(*e.args[1], context, row, &y) &&
+           TryArithmetic(e.function->fast, x, y, v);
+  }
+  return false;
+}
+
+// Calls a function that has an inlined form.
+[[gnu::noinline]] SqlStatus EvalFastCall(const Expr& e, EvalContext& context, const Datum* row,
+                                         Datum* out) {
+  int64_t x = 0, y = 0;
+  if (TryInteger<1>(*e.args[0], context, row, &x) && TryInteger<1>(*e.args[1], context, row, &y) &&
+      TryFast(e.function->fast, x, y, out)) {
+    return {};
+  }
+  return EvalBinaryCall(e, context, row, out);
 }
 
 [[gnu::noinline]] SqlStatus EvalJunction(const Expr& e, EvalContext& context, const Datum* row,

@@ -25,7 +25,11 @@ enum FastOp : uint8_t {
   kFastInt4Add,
   kFastInt4Sub,
   kFastInt8Add,
-  kFastInt8Sub
+  kFastInt8Sub,
+  kFastInt4Mul,
+  kFastInt8Mul,
+  kFastIntDiv,
+  kFastIntMod
 };
 
 inline SqlStatus TooLong() {

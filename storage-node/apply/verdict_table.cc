@@ -31,8 +31,11 @@ std::optional<wire::Verdict> VerdictTable::Lookup(const TxnId& txn) const {
     refused.kind = wire::VerdictKind::kStale;
     return refused;
   }
-  const auto verdict = writer.verdicts.find(txn.sequence);
-  if (verdict != writer.verdicts.end()) return verdict->second;
+  // Most requests are newer than all that are kept, which spares the search.
+  if (!writer.verdicts.empty() && txn.sequence <= writer.verdicts.rbegin()->first) {
+    const auto verdict = writer.verdicts.find(txn.sequence);
+    if (verdict != writer.verdicts.end()) return verdict->second;
+  }
   if (!writer.fenced || MutantIs(Mutant::kFencedWriterCommits)) return std::nullopt;
   refused.kind = wire::VerdictKind::kFenced;
   return refused;

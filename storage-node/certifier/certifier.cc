@@ -112,13 +112,16 @@ void Certifier::Prefetch(std::span<const Access> accesses) const {
 void Certifier::Record(TxnId txn, Version version, std::span<const Access> accesses) {
   BOREALIS_CHECK(version == version_.Next());
   hashes_.resize(accesses.size());
-  for (size_t i = 0; i < accesses.size(); ++i) hashes_[i] = Hash64(accesses[i].key);
+  for (size_t i = 0; i < accesses.size(); ++i) {
+    hashes_[i] = Hash64(accesses[i].key);
+    points_.Prefetch(hashes_[i]);
+  }
   RecordAll(txn, accesses);
 }
 
 bool Certifier::CheckPoint(const Access& access, uint64_t hash, Decision* decision) const {
   const uint8_t mask = ConflictMask(access.kind);
-  if (mask == 0) return false;
+  if (mask == 0 || access.base_version == version_) return false;
   // Inside the window: exact, but for equal hashes.
   const Version after = std::max(access.base_version, floor_);
   int slot = 0;

@@ -11,6 +11,7 @@ constexpr int kStepsBeforeSeek = 8;
 // Scans leave out what was deleted below the horizon or, should somebody hold that back, so many
 // versions ago: reads that are a little older can do so too then.
 constexpr uint64_t kRecentVersions = 4096;
+constexpr size_t kLargeValuePrefixBytes = 5;  // the kind and the record
 
 }  // namespace
 
@@ -136,23 +137,42 @@ Status RocksStore::ScanReverse(const ScanRequest& request, rocksdb::Iterator* it
     seek_before(request.end);
   }
   Bytes user_key;
+  Bytes value;
   while (it->Valid()) {
     if (it->key().size() < kStampBytes) return Corruption("store: key without a stamp");
     user_key.assign(UserKeyOf(View(it->key())));
     if (user_key < request.start) return Status::Ok();
     if (!filler.Begin(user_key)) return Status::Ok();
     filler.Step(it->value().size());
-    // This is the key's oldest version. One that is newer than the read's hides the others, which
-    // are newer still; a large transaction's has its stamp's or a newer one.
-    if (VersionOf(View(it->key())) > request.version) {
-      for (int steps = 0; IsOn(*it, user_key) && steps < kStepsBeforeSeek; ++steps) it->Prev();
-      if (IsOn(*it, user_key)) seek_before(user_key);
+    // The iterator meets a key's versions from the oldest on, so the last one that is not newer
+    // than the read's counts. A large transaction's has its stamp's version or a newer one. A turn
+    // of direction searches every file, so only many versions or unusual ones are worth it.
+    bool walked = true;
+    bool exists = false;
+    for (int steps = 0; walked && IsOn(*it, user_key); ++steps) {
+      if (VersionOf(View(it->key())) <= request.version) {
+        const ByteView stored = View(it->value());
+        const LargeRecord record =
+            FormOf(View(it->key())) == kFormLargeTxn ? RecordOf(stored) : LargeRecord();
+        walked = record ? records.Sees(record, request.version)
+                        : FormOf(View(it->key())) == kFormVersion;
+        walked &= stored.starts_with(static_cast<char>(ValueKind::kPut));
+        if (walked) value.assign(stored.substr(record ? kLargeValuePrefixBytes : 1));
+        exists = true;
+      }
+      walked &= steps < kStepsBeforeSeek;
+      if (walked) it->Prev();
+    }
+    // A failed step may have hidden a newer version.
+    RETURN_IF_ERROR(Map(it->status(), "scan store"));
+    if (walked) {
+      if (exists && !filler.Add(user_key, value)) return Status::Ok();
       continue;
     }
     it->Seek(MakeKey(user_key, request.version));
-    ASSIGN_OR_RETURN(const auto value, ValueAt(it, user_key, request.version, &records));
-    if (value && !filler.Add(user_key, *value)) return Status::Ok();
-    if (!value) {
+    ASSIGN_OR_RETURN(const auto found, ValueAt(it, user_key, request.version, &records));
+    if (found && !filler.Add(user_key, *found)) return Status::Ok();
+    if (!found) {
       if (auto dead = dead_.Find(user_key, request.version)) user_key = std::move(dead->start);
     }
     seek_before(user_key);

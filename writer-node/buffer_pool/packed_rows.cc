@@ -16,15 +16,16 @@ PackedRows::PackedRows(std::span<const RowView> rows) : count_(static_cast<uint3
   shared_bytes_ = static_cast<uint32_t>(SharedPrefixBytes(rows.front().key, rows.back().key));
   block_.reset(new char[bytes]);
   char* slot = block_.get();
-  char* out = slot + (rows.size() + 1) * kSlotBytes;
+  char* length = slot + (rows.size() + 1) * kSlotBytes;
+  char* out = length + 2 * rows.size();
   for (const RowView& row : rows) {
     BOREALIS_CHECK(row.key.size() <= UINT16_MAX);
     SetU32(slot, ShortHead(row.key, shared_bytes_));
     SetU32(slot + 4, static_cast<uint32_t>(out - block_.get()));
     slot += kSlotBytes;
     const auto key_bytes = static_cast<uint16_t>(row.key.size());
-    std::memcpy(out, &key_bytes, 2);
-    out += 2;
+    std::memcpy(length, &key_bytes, 2);
+    length += 2;
     out += row.key.copy(out, row.key.size());
     out += row.value.copy(out, row.value.size());
   }
@@ -65,7 +66,7 @@ size_t PackedRows::LowerBound(ByteView key) const {
 void PackedRows::Prefetch() const {
   constexpr size_t kLineBytes = 64;
   constexpr size_t kLinesMax = 24;
-  const size_t slots = count_ * kSlotBytes;
+  const size_t slots = count_ * (kSlotBytes + 2);
   const size_t step = std::max(kLineBytes, slots / kLinesMax);
   for (size_t at = 0; at < slots; at += step) __builtin_prefetch(block_.get() + at);
 }

@@ -1,7 +1,10 @@
 // The sorted rows of a page in one immutable block.
 //
 //   for each row, and one more for the end:   u32 head of its key, u32 offset
-//   for each row, at its offset:              u16 key length, key, value
+//   for each row:                             u16 length of its key
+//   for each row, at its offset:              key, value
+//
+// A scan lists the rows without touching them, so their bytes are fetched while others are decoded.
 #pragma once
 
 #include <cstddef>
@@ -29,9 +32,9 @@ class PackedRows {
   size_t bytes() const { return bytes_; }
   RowView operator[](size_t i) const {
     const char* row = block_.get() + OffsetAt(i);
-    const size_t key_bytes = GetU16(row);
-    const size_t value_bytes = OffsetAt(i + 1) - OffsetAt(i) - 2 - key_bytes;
-    return {{row + 2, key_bytes}, {row + 2 + key_bytes, value_bytes}};
+    const size_t key_bytes = GetU16(block_.get() + (count_ + 1) * kSlotBytes + 2 * i);
+    const size_t value_bytes = OffsetAt(i + 1) - OffsetAt(i) - key_bytes;
+    return {{row, key_bytes}, {row + key_bytes, value_bytes}};
   }
 
   std::optional<ByteView> Find(ByteView key) const;

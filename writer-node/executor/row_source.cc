@@ -19,7 +19,7 @@ constexpr uint32_t kFirstBatchPageRows = 1024;
 // Decodes the first `count` rows. Those that follow are on their way into the cache meanwhile.
 Status DecodeRows(const sql::RowDecoder& decoder, std::span<const txn::RowView> rows, size_t count,
                   sql::BatchBuffer* buffer) {
-  constexpr size_t kPrefetchedRows = 16;
+  constexpr size_t kPrefetchedRows = 24;
   for (size_t i = 0; i < count; ++i) {
     if (i + kPrefetchedRows < rows.size()) {
       const ByteView later = rows[i + kPrefetchedRows].value;

@@ -44,6 +44,12 @@ SqlStatus Frame::Exec(const Assign& assign) {
   Datum value;
   const sql::Type* type = nullptr;
   SQL_RETURN_IF_ERROR(Evaluate(*assign.value, &value, &type));
+  const auto slot = static_cast<size_t>(assign.target.variable);
+  if (value.kind() == sql::DatumKind::kInt && assign.target.path.empty() &&
+      Converter::IsSame(*type, instance_.types[slot])) {
+    values_[slot].SetInt(value.int_value());
+    return {};
+  }
   return Store(assign.target, std::move(value), *type);
 }
 

@@ -25,11 +25,14 @@ struct Value {
 // is converted field by field; missing fields are null, and extra ones are dropped.
 class Converter {
  public:
+  // Returns whether values need no conversion and no check.
+  static bool IsSame(const sql::Type& from, const sql::Type& to) {
+    return from.oid == to.oid && (to.typmod < 0 || from.typmod == to.typmod) &&
+           to.definition == nullptr && to.oid != sql::oid::kRecord;
+  }
   SqlStatus Convert(const sql::Type& from, const sql::Type& to, sql::EvalContext& eval,
                     Datum* value) {
-    const bool same = from.oid == to.oid && (to.typmod < 0 || from.typmod == to.typmod) &&
-                      to.definition == nullptr && to.oid != sql::oid::kRecord;
-    return same ? SqlStatus() : ConvertOther(from, to, eval, value);
+    return IsSame(from, to) ? SqlStatus() : ConvertOther(from, to, eval, value);
   }
 
  private:

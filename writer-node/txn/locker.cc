@@ -151,7 +151,8 @@ bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
     complete_ = false;
     return false;
   }
-  const auto queued = queued_.find(key);
+  const bool is_greatest = queued_.empty() || key > queued_.rbegin()->first;
+  const auto queued = is_greatest ? queued_.end() : queued_.find(key);
   return (queued == queued_.end() || queued->second < kind) && !client_->Covers(owner_, key, kind);
 }
 
@@ -165,7 +166,7 @@ void Locker::Queue(wire::LockItem item, Savepoint position, uint64_t scope, Vers
       wire::LockedTable(queue_.back().items[0].key) != wire::LockedTable(item.key)) {
     queue_.push_back({{}, {}, scope, snapshot});
   }
-  queued_[item.key] = item.kind;
+  queued_.insert_or_assign(queued_.end(), item.key, item.kind);
   queue_.back().items.push_back(std::move(item));
   queue_.back().positions.push_back(position);
 }

@@ -64,15 +64,16 @@ void AddIntegerArithmetic(TypeOid left, TypeOid right, RegistryBuilder* b) {
         fast(kFastInt4Add, kFastInt8Add));
   b->Op("-", b->Intern(stem + "mi"), {left, right}, result, IntegerBinary<'-'>,
         fast(kFastInt4Sub, kFastInt8Sub));
-  b->Op("*", b->Intern(stem + "mul"), {left, right}, result, IntegerBinary<'*'>);
-  b->Op("/", b->Intern(stem + "div"), {left, right}, result, IntegerBinary<'/'>);
+  b->Op("*", b->Intern(stem + "mul"), {left, right}, result, IntegerBinary<'*'>,
+        fast(kFastInt4Mul, kFastInt8Mul));
+  b->Op("/", b->Intern(stem + "div"), {left, right}, result, IntegerBinary<'/'>, kFastIntDiv);
 }
 
 void AddIntegerFunctions(TypeOid t, RegistryBuilder* b) {
   const auto name = [&](const char* suffix) {
     return b->Intern("int" + std::to_string(IntegerBits(t) / 8) + suffix);
   };
-  b->Op("%", name("mod"), {t, t}, t, IntegerBinary<'%'>);
+  b->Op("%", name("mod"), {t, t}, t, IntegerBinary<'%'>, kFastIntMod);
   b->Add("mod", {t, t}, t, IntegerBinary<'%'>);
   b->Op("&", name("and"), {t, t}, t, IntegerBinary<'&'>);
   b->Op("|", name("or"), {t, t}, t, IntegerBinary<'|'>);

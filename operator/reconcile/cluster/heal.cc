@@ -9,7 +9,8 @@ namespace {
 
 constexpr int64_t kDeadSeconds = 60;  // without an answer, though its pod runs
 constexpr int64_t kCrashForgetSeconds = 600;
-constexpr int kDiskExitCodes[] = {73, 74, 78};
+constexpr int kUnusableDataExitCode = 78;
+constexpr int kDiskExitCodes[] = {73, 74, kUnusableDataExitCode};
 constexpr Reason kPodCrashes{"PodCrashes", Severity::kBlocked};
 
 // A member's pod, and not one whose place another has taken: nobody waits for that.
@@ -25,10 +26,11 @@ void DiagnoseCrashLoop(Run& run, const Json& pod) {
   const std::string words = PodView(pod).last_words();
   const std::string log = words.empty() ? "" : "; it ended with: " + words;
   if (std::count(std::begin(kDiskExitCodes), std::end(kDiskExitCodes), exit_code) > 0) {
-    return run.WaitFor(
-        kPodCrashes,
-        "the pod " + name + ", which stops with " + code + ": its disk fails or is full",
-        "look at its log, and at the disk of its volume" + log);
+    const char* cause = exit_code == kUnusableDataExitCode
+                            ? "its data is damaged, of another cluster or of a newer version"
+                            : "its disk fails or is full";
+    return run.WaitFor(kPodCrashes, "the pod " + name + ", which stops with " + code + ": " + cause,
+                       "look at its log, and at the disk of its volume" + log);
   }
   const int64_t now = run.context.now();
   const auto last = run.memory.crashes.find(name);
