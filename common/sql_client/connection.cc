@@ -33,13 +33,44 @@ std::string Field(const PGresult* result, int code) {
 
 namespace {
 
-Answer Broken(PGconn* conn, const std::string& why) {
-  Answer answer;
-  answer.lost = true;
-  std::string reason = FirstLine(PQerrorMessage(conn));
-  answer.message = reason.empty() ? why : reason;
-  return answer;
-}
+// Keeps the FATAL error that ends a session, such as 57P01. libpq reports it as a notice if it
+// comes between two statements, and follows it with an error of its own that has no SQLSTATE.
+class FatalErrorWatch {
+ public:
+  FatalErrorWatch(PGconn* conn, Answer* fatal)
+      : conn_(conn), fatal_(fatal), previous_(PQsetNoticeReceiver(conn, OnNotice, this)) {}
+  ~FatalErrorWatch() { PQsetNoticeReceiver(conn_, previous_, nullptr); }
+  FatalErrorWatch(const FatalErrorWatch&) = delete;
+  FatalErrorWatch& operator=(const FatalErrorWatch&) = delete;
+
+  // Returns whether the result is such an error.
+  bool Note(const PGresult* result) {
+    if (Field(result, PG_DIAG_SEVERITY_NONLOCALIZED) != "FATAL") return false;
+    fatal_->sqlstate = Field(result, PG_DIAG_SQLSTATE);
+    fatal_->message = Field(result, PG_DIAG_MESSAGE_PRIMARY);
+    fatal_->detail = Field(result, PG_DIAG_MESSAGE_DETAIL);
+    return true;
+  }
+
+  Answer Broken(const std::string& why) const {
+    Answer answer = *fatal_;
+    answer.lost = true;
+    if (!answer.sqlstate.empty()) return answer;
+    const std::string reason = FirstLine(PQerrorMessage(conn_));
+    answer.message = reason.empty() ? why : reason;
+    return answer;
+  }
+
+ private:
+  static void OnNotice(void* watch, const PGresult* notice) {
+    auto* const self = static_cast<FatalErrorWatch*>(watch);
+    if (!self->Note(notice)) self->previous_(nullptr, notice);
+  }
+
+  PGconn* const conn_;
+  Answer* const fatal_;
+  const PQnoticeReceiver previous_;
+};
 
 // Adds what one PGresult says to the answer.
 void Collect(PGresult* result, Answer* answer) {
@@ -130,35 +161,32 @@ Answer Connection::Execute(const std::string& sql, const std::vector<std::string
   auto deadline = env::SystemClock().Monotonic() + timeout;
   std::vector<const char*> values;
   for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
+  FatalErrorWatch watch(conn, &impl_->fatal);
   impl_->broken = true;  // until a whole answer is there
   if (PQsendQueryParams(conn, sql.c_str(), static_cast<int>(values.size()), nullptr, values.data(),
                         nullptr, nullptr, 0) == 0) {
-    return Broken(conn, "the connection is closed");
+    return watch.Broken("the connection is closed");
   }
   for (int left = PQflush(conn); left != 0; left = PQflush(conn)) {
-    if (left < 0) return Broken(conn, "the connection broke");
-    if (!WaitFor(conn, POLLIN | POLLOUT, deadline)) return Broken(conn, "no answer in time");
-    if (PQconsumeInput(conn) == 0) return Broken(conn, "the connection broke");
+    if (left < 0) return watch.Broken("the connection broke");
+    if (!WaitFor(conn, POLLIN | POLLOUT, deadline)) return watch.Broken("no answer in time");
+    if (PQconsumeInput(conn) == 0) return watch.Broken("the connection broke");
   }
   Answer answer;
   for (;;) {
     while (PQisBusy(conn) != 0) {
-      if (!WaitFor(conn, POLLIN, deadline)) return Broken(conn, "no answer in time");
+      if (!WaitFor(conn, POLLIN, deadline)) return watch.Broken("no answer in time");
       if (PQconsumeInput(conn) == 0 && PQisBusy(conn) != 0) {
-        return Broken(conn, "the connection broke");
+        return watch.Broken("the connection broke");
       }
     }
     PGresult* result = PQgetResult(conn);
     if (result == nullptr) break;
+    watch.Note(result);
     Collect(result, &answer);
     PQclear(result);
   }
-  if (PQstatus(conn) != CONNECTION_OK) {
-    // A FATAL error came with the end of the session (57P01, say): its code is worth keeping.
-    answer.lost = true;
-    answer.ok = false;
-    return answer;
-  }
+  if (PQstatus(conn) != CONNECTION_OK) return watch.Broken("the connection broke");
   impl_->broken = false;
   return answer;
 }

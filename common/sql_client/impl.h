@@ -13,6 +13,7 @@ struct Connection::Impl {
   PGconn* conn = nullptr;
   std::string target;
   bool broken = false;
+  Answer fatal;  // the error with which the server has ended the session, if it has a SQLSTATE
   ~Impl() {
     if (conn != nullptr) PQfinish(conn);
   }
