@@ -1,6 +1,7 @@
 #include "operator/specs/pods.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "operator/specs/internal.h"
 #include "operator/specs/overlay.h"
@@ -169,6 +170,23 @@ std::vector<std::string> StorageFlags(const api::Cluster& cluster, const Identit
   }
   if (!leader_zones.empty()) flags.push_back("--leader-zones=" + leader_zones);
   return flags;
+}
+
+// A writer takes its number of loops from its CPU limit. It cannot see a request, so without a
+// limit it is told.
+void AddLoopsFlag(Json& container) {
+  constexpr double kLoopsMax = 64;
+  const Json::json_pointer request("/resources/requests/cpu");
+  const Json::json_pointer limit("/resources/limits/cpu");
+  if (!container.contains(request) || container.contains(limit)) return;
+  const Json& cpu = container[request];
+  std::string text = cpu.is_string() ? cpu.get<std::string>() : cpu.dump();
+  const bool millis = text.ends_with('m');
+  if (millis) text.pop_back();
+  const Result<double> amount = api::ParseQuantity(text);
+  if (!amount.ok()) return;
+  const int64_t loops = std::llround(std::min(millis ? *amount / 1000 : *amount, kLoopsMax));
+  if (loops > 1) container["command"].push_back("--loops=" + std::to_string(loops));
 }
 
 std::string HashOfInputs(const Json& inputs) {
@@ -348,6 +366,7 @@ Json WriterPod(const api::Cluster& cluster, const Identity& identity, const std:
     pod["metadata"]["annotations"][kRankAnnotation] = std::to_string(rank);
   }
   MergePodSpec(spec, TemplatePart(inputs.revision, "writer", "podTemplate").value("spec", Json()));
+  if (!inputs.revision.legacy()) AddLoopsFlag(spec["containers"][0]);
   return pod;
 }
 

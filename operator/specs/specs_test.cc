@@ -87,6 +87,22 @@ TEST(SpecsTest, AWritersRankIsNoReasonToStartItAnew) {
   EXPECT_EQ(ranked["spec"]["containers"][0]["command"].back(), "--rank=7");
 }
 
+TEST(SpecsTest, AWriterWithoutACpuLimitGetsALoopForEachRequestedCore) {
+  const auto loops_flag = [](const char* resources) {
+    api::Cluster cluster;
+    cluster.name = "shop";
+    cluster.spec = {{"writers", {{"resources", Json::parse(resources)}}}};
+    const PodInputs inputs{.revision = {"0.2", {"s", "w", ""}, TemplatesOf(cluster)}};
+    const Json pod = WriterPod(cluster, {}, "shop-w-0", inputs);
+    const std::string last = pod["spec"]["containers"][0]["command"].back();
+    return last.starts_with("--loops") ? last : "";
+  };
+  EXPECT_EQ(loops_flag(R"({"requests": {"cpu": 8}})"), "--loops=8");
+  EXPECT_EQ(loops_flag(R"({"requests": {"cpu": "3900m"}})"), "--loops=4");
+  EXPECT_EQ(loops_flag(R"({"requests": {"cpu": "500m"}})"), "");
+  EXPECT_EQ(loops_flag(R"({"requests": {"cpu": "2"}, "limits": {"cpu": "4"}})"), "");
+}
+
 TEST(SpecsTest, ATemplateIsMergedByNameAndCannotMoveAMemberOutOfItsZone) {
   api::Cluster cluster;
   cluster.name = "shop";

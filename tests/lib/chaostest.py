@@ -154,7 +154,9 @@ class PlantedMembers:
 
 
 def check_failed(shop, spec, run, namespace):
-    assert run.status["phase"] == "Failed" and run.result["lost"] > 0, run.status["message"]
-    assert re.search(rf"\blost is {run.result['lost']} \(allowed: 0\)", run.status["message"]), run.status["message"]
-    assert run.result["acknowledged"] > run.result["lost"] > 0, "figures that cannot be"
+    # If the Queue loses the commit that took a job, the job is taken twice.
+    count = "duplicated" if spec["workload"]["type"] == "Queue" and not run.result["lost"] else "lost"
+    assert run.status["phase"] == "Failed" and run.result[count] > 0, run.status["message"]
+    assert re.search(rf"\b{count} is {run.result[count]} \(allowed: 0\)", run.status["message"]), run.status["message"]
+    assert run.result["acknowledged"] > run.result[count], "figures that cannot be"
     check_faults(shop, spec, run.status, namespace)

@@ -111,7 +111,7 @@ config::Param<int64_t> RegisterLoopsFlag(config::Registry& registry) {
       Named(
           "loops",
           "Threads that run sessions; 0: as many as the cgroup's CPU limit has cores, or else 1."),
-      1, 0, kLoopsMax);
+      0, 0, kLoopsMax);
 }
 
 // Without a limit, nothing says that the machine's cores are this writer's.
