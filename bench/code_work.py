@@ -42,9 +42,9 @@ def cases(rows: int) -> dict[str, tuple[str, int]]:
     """Returns each case's SQL, and how often to run it for one measurement."""
     insert = "BEGIN; INSERT INTO {} SELECT generate_series(1, {}); ROLLBACK"
     return {
-        "loop": (f"SELECT spin({rows * 20})", 3),
-        "before trigger": (insert.format("stamped", rows), 3),
-        "audit trigger": (insert.format("audited", rows), 3),
+        "loop": (f"SELECT spin({rows * 20})", 15),
+        "before trigger": (insert.format("stamped", rows), 7),
+        "audit trigger": (insert.format("audited", rows), 7),
         "jsonb search": ("""SELECT id FROM documents WHERE facts @> '{"owner": 42}'""", 200),
         "text search": ("SELECT id FROM documents WHERE words @@ to_tsquery('topic42')", 200),
     }
