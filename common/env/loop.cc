@@ -3,6 +3,7 @@
 // then those of turn end. Only a turn that leaves nothing behind blocks in epoll_wait.
 #include "common/env/loop.h"
 
+#include <algorithm>
 #include <asio/post.hpp>
 #include <condition_variable>
 
@@ -14,6 +15,8 @@ namespace borealis::env {
 namespace {
 
 constexpr int kTurnsAfterStop = 64;
+constexpr int kEmptyPollsMax = 16;
+constexpr int kWaitsPerPoll = 8;
 
 thread_local AsioLoop::Impl* current_loop = nullptr;
 
@@ -133,6 +136,8 @@ void AsioLoop::Impl::Run() {
   current_loop = this;
   if (member != nullptr) member->Attach();
   int turns_after_stop = 0;
+  int empty_polls = 0;  // in a row
+  int waits = 0;
   for (;;) {
     bool more = member != nullptr ? member->RunTurn() : RunTurn();
     bool stopping;
@@ -141,8 +146,13 @@ void AsioLoop::Impl::Run() {
       stopping = stop_requested;
     }
     if (stopping && (!more || ++turns_after_stop >= kTurnsAfterStop)) break;
-    if (!more && !stopping) io.run_one();
-    io.poll();
+    if (!more && !stopping) {
+      io.run_one();
+      // The poll only gathers more work for the same turn, and costs a system call. A loop that
+      // gets one event at a time mostly skips it; what is left ends the next wait at once.
+      if (empty_polls == kEmptyPollsMax && (waits = (waits + 1) % kWaitsPerPoll) != 0) continue;
+    }
+    empty_polls = io.poll() == 0 ? std::min(empty_polls + 1, kEmptyPollsMax) : 0;
   }
   current_loop = nullptr;
 }
