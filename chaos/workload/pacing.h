@@ -24,8 +24,8 @@ class Arrivals {
   const int64_t per_second_;
   std::mutex mu_;
   std::optional<env::MonotonicTime> start_;  // guarded by mu_
-  env::SeededRandom random_;  // guarded by mu_
-  double seconds_ = 0;        // guarded by mu_
+  env::SeededRandom random_;                 // guarded by mu_
+  double seconds_ = 0;                       // guarded by mu_
 };
 
 }  // namespace borealis::chaos

@@ -237,7 +237,9 @@ class Kind(InContainers):
 
     def up(self, owner=None):
         self.remember_engine()
+        image = os.environ.get("BOREALIS_KIND_IMAGE")
         self.kind("create", "cluster", "--name", self.cluster_name(), "--config", ROOT / "examples/local/kind.yaml",
+                  *(["--image", image] if image else []),
                   "--kubeconfig", self.kubeconfig(), "--wait", "180s")
 
     def load(self, archives):
