@@ -156,7 +156,7 @@ class AggregateOp final : public Operator, private PartialGroupSink {
       std::vector<sql::Type> types;
       types.reserve(set.size());
       for (int key : set) types.push_back(node.keys[static_cast<size_t>(key)]->type);
-      sets_.push_back({sql::KeyTable(types), {}, {}, 0});
+      sets_.push_back({sql::KeyTable(types), sql::RowArena(node.dependent_keys.size()), {}, {}});
     }
   }
 
@@ -166,7 +166,7 @@ class AggregateOp final : public Operator, private PartialGroupSink {
   }
 
   SqlResult<bool> Next(Row* row) override {
-    while (set_ == sets_.size() || sets_[set_].finished == sets_[set_].groups.size()) {
+    while (set_ == sets_.size() || sets_[set_].finished == sets_[set_].size) {
       if (set_ < sets_.size()) {
         ++set_;
       } else if (input_.NextBatch()) {
@@ -176,11 +176,12 @@ class AggregateOp final : public Operator, private PartialGroupSink {
       }
     }
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    Group group = std::move(sets_[set_].groups[sets_[set_].finished++]);
-    *row = group.keys;
+    const uint32_t position = sets_[set_].finished++;
+    CopyKeys(position, row);
     for (size_t i = 0; i < calls_.size(); ++i) {
+      CallState call = std::move(CallOf(set_, position, i));
       SQL_ASSIGN_OR_RETURN(Datum value,
-                           group.calls[i].Finish(state_, calls_[i], group.number, group.keys));
+                           call.Finish(state_, calls_[i], NumberOf(set_, position), *row));
       row->push_back(std::move(value));
     }
     for (const std::vector<int>& keys : node_.groupings) {
@@ -192,21 +193,39 @@ class AggregateOp final : public Operator, private PartialGroupSink {
   }
 
  private:
-  struct Group {
-    int64_t number = 0;  // the set in the upper half, the position within it in the lower
-    Row keys;            // all of the node's
-    std::vector<CallState> calls;
-  };
+  // The groups of one set. Their positions are in the order of their first rows.
   struct Groups {
-    sql::KeyTable positions;
-    std::vector<Group> groups;                 // in the order of their first rows
-    std::vector<sql::AggregateState*> states;  // those of `groups`, by group and then by call
-    size_t finished = 0;
+    sql::KeyTable positions;                   // empty for the empty set
+    sql::RowArena dependent_keys;              // by position, if the node has any
+    std::vector<CallState> calls;              // by position and then by call
+    std::vector<sql::AggregateState*> states;  // those of `calls`
+    uint32_t size = 0;
+    uint32_t finished = 0;
   };
   // What is deferred are the values, because the expressions may be volatile: a projected row and
   // then its set, or a member's group and then this mark.
   static constexpr int64_t kPartialGroup = -1;
   static constexpr uint32_t kDeferred = sql::KeyTable::kAbsent;
+
+  static int64_t NumberOf(size_t set, uint32_t position) {
+    return static_cast<int64_t>((set << 32) + position + 1);
+  }
+  CallState& CallOf(size_t set, uint32_t position, size_t call) {
+    return sets_[set].calls[position * calls_.size() + call];
+  }
+
+  // Sets the row to all keys of the node, for a group of the current set.
+  void CopyKeys(uint32_t position, Row* row) const {
+    row->clear();
+    row->resize(node_.keys.size());
+    if (node_.sets[set_].empty()) return;
+    const auto copy = [row](const std::vector<int>& keys, const Datum* values) {
+      for (int key : keys) (*row)[static_cast<size_t>(key)] = *values++;
+    };
+    copy(node_.sets[set_], sets_[set_].positions.key(position));
+    if (node_.dependent_keys.empty()) return;
+    copy(node_.dependent_keys, sets_[set_].dependent_keys[position]);
+  }
 
   SqlStatus LoadBatch() {
     memory_.ReleaseAll();
@@ -215,9 +234,10 @@ class AggregateOp final : public Operator, private PartialGroupSink {
     }
     for (size_t set = 0; set < sets_.size(); ++set) {
       ClearKeys(&sets_[set].positions);
-      ClearInSlices(&sets_[set].groups);
+      ClearRows(&sets_[set].dependent_keys);
+      ClearInSlices(&sets_[set].calls);
       sets_[set].states.clear();
-      sets_[set].finished = 0;
+      sets_[set].size = sets_[set].finished = 0;
       if (node_.sets[set].empty() && input_.is_first()) SQL_RETURN_IF_ERROR(AddGroup(set, nullptr));
     }
     set_ = 0;
@@ -252,7 +272,7 @@ class AggregateOp final : public Operator, private PartialGroupSink {
     uint32_t positions[sql::kBatchRowsMax];
     SQL_RETURN_IF_ERROR(Locate(set, rows, false, positions));
     Groups& known = sets_[set];
-    for (size_t call = 0; call < calls_.size() && !known.groups.empty(); ++call) {
+    for (size_t call = 0; call < calls_.size() && known.size > 0; ++call) {
       const PreparedCall& prepared = calls_[call];
       if (prepared.is_plain()) {
         SQL_RETURN_IF_ERROR(
@@ -263,9 +283,9 @@ class AggregateOp final : public Operator, private PartialGroupSink {
       for (size_t i = 0; i < rows.size(); ++i) {
         if (positions[i] == kDeferred || (filter >= 0 && !rows[i][filter].is_true())) continue;
         SQL_RETURN_IF_ERROR(state_->CheckCancel());
-        Group& group = known.groups[positions[i]];
-        SQL_RETURN_IF_ERROR(group.calls[call].Add(state_, prepared, rows[i] + prepared.first_value,
-                                                  group.number, &memory_));
+        CallState& target = CallOf(set, positions[i], call);
+        SQL_RETURN_IF_ERROR(target.Add(state_, prepared, rows[i] + prepared.first_value,
+                                       NumberOf(set, positions[i]), &memory_));
       }
     }
     return {};
@@ -289,9 +309,10 @@ class AggregateOp final : public Operator, private PartialGroupSink {
       if (positions[i] != sql::KeyTable::kAbsent) continue;
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
       if (input_.IsFull(memory_.bytes())) {
-        Row row(rows[i], rows[i] + (partial ? node_.keys.size() + calls_.size() : width_));
-        row.push_back(Datum::Int(partial ? kPartialGroup : static_cast<int64_t>(set)));
-        SQL_RETURN_IF_ERROR(input_.Defer(hash.partition_bits(), std::move(row)));
+        deferred_.resize((partial ? node_.keys.size() + calls_.size() : width_) + 1);
+        for (size_t k = 0; k + 1 < deferred_.size(); ++k) deferred_[k].Alias(rows[i][k]);
+        deferred_.back().SetInt(partial ? kPartialGroup : static_cast<int64_t>(set));
+        SQL_RETURN_IF_ERROR(input_.Defer(hash.partition_bits(), deferred_));
         continue;
       }
       positions[i] = table.Add(key, hash);
@@ -302,18 +323,17 @@ class AggregateOp final : public Operator, private PartialGroupSink {
 
   // `keys` is null for the empty set.
   SqlStatus AddGroup(size_t set, const Datum* keys) {
-    Group& group = sets_[set].groups.emplace_back();
-    group.number = static_cast<int64_t>((set << 32) + sets_[set].groups.size());
-    group.keys.resize(node_.keys.size());
-    for (const auto* list : {&node_.sets[set], &node_.dependent_keys}) {
-      if (keys == nullptr) break;
-      for (int key : *list) group.keys[static_cast<size_t>(key)] = keys[key];
+    Groups& groups = sets_[set];
+    ++groups.size;
+    if (keys != nullptr && !node_.dependent_keys.empty()) {
+      Datum* kept = groups.dependent_keys.Add();
+      for (int key : node_.dependent_keys) *kept++ = keys[key];
     }
-    group.calls.reserve(calls_.size());
     for (const PreparedCall& call : calls_) {
-      sets_[set].states.push_back(group.calls.emplace_back(call).state());
+      groups.states.push_back(groups.calls.emplace_back(call).state());
     }
-    return memory_.Charge(2 * MemoryOf(group.keys) + kCallStateBytes * (calls_.size() + 1));
+    const size_t key_bytes = keys == nullptr ? 0 : sql::BytesOfValues(keys, node_.keys.size());
+    return memory_.Charge(key_bytes + sql::KeyTable::kEntryBytes + kCallStateBytes * calls_.size());
   }
 
   const planner::Aggregate& aggregate_node() const override { return node_; }
@@ -331,8 +351,9 @@ class AggregateOp final : public Operator, private PartialGroupSink {
     uint32_t position = 0;
     SQL_RETURN_IF_ERROR(Locate(0, {&values, 1}, true, &position));
     for (size_t call = 0; position != kDeferred && call < calls_.size(); ++call) {
-      SQL_RETURN_IF_ERROR(sets_[0].groups[position].calls[call].MergeSaved(
-          calls_[call], values[node_.keys.size() + call], &memory_));
+      SQL_RETURN_IF_ERROR(
+          CallOf(0, position, call)
+              .MergeSaved(calls_[call], values[node_.keys.size() + call], &memory_));
     }
     return {};
   }
@@ -346,7 +367,7 @@ class AggregateOp final : public Operator, private PartialGroupSink {
   size_t width_ = 0;                            // of its rows
   std::vector<Groups> sets_;
   MemoryAccount memory_;
-  Row probe_, partial_;
+  Row probe_, partial_, deferred_;
   size_t set_ = 0;  // whose groups are being handed out
 };
 

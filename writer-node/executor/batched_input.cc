@@ -8,10 +8,11 @@
 namespace borealis::executor {
 namespace {
 
-constexpr int kBitsPerSplit = 4;
+// Each part takes a page of memory and, once that is full, a file.
+constexpr int kBitsPerSplit = 6;
 constexpr size_t kPartsPerSplit = size_t{1} << kBitsPerSplit;
 // Splitting does not help against one frequent key, so it ends; the memory limit then decides.
-constexpr int kSplitsMax = 5;
+constexpr int kSplitsMax = 4;
 constexpr size_t kHashMemoryFactor = 2;  // PostgreSQL's default hash_mem_multiplier
 
 }  // namespace
@@ -83,10 +84,10 @@ void BatchedInput::Split() {
   }
 }
 
-SqlStatus BatchedInput::Defer(size_t hash, Row row) {
+SqlStatus BatchedInput::Defer(size_t hash, std::span<const Datum> row) {
   Split();
   const size_t part = (hash >> (level_ * kBitsPerSplit)) % kPartsPerSplit;
-  return waiting_[waiting_.size() - 1 - part].rows->Append(std::move(row));
+  return waiting_[waiting_.size() - 1 - part].rows->AppendCopy(row);
 }
 
 bool BatchedInput::NextBatch() {

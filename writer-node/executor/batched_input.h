@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "common/sql/batch/key_table.h"
@@ -42,7 +43,7 @@ class BatchedInput {
   // Makes the later batches for the rows of this one, if it has none yet. Two inputs that split in
   // the same batches go through the same sequence of batches.
   void Split();
-  SqlStatus Defer(size_t hash, Row row);
+  SqlStatus Defer(size_t hash, std::span<const Datum> row);
   // Returns false if no batch is left.
   bool NextBatch();
 

@@ -125,10 +125,11 @@ class HashJoinOp final : public Operator {
     return true;
   }
 
-  SqlStatus Defer(const std::vector<sql::ExprPtr>& keys, Row row, BatchedInput* side) {
+  SqlStatus Defer(const std::vector<sql::ExprPtr>& keys, std::span<const Datum> row,
+                  BatchedInput* side) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_RETURN_IF_ERROR(state_->EvalAll(keys, row.data(), &key_));
-    return side->Defer(table_.HashOf(key_.data()).partition_bits(), std::move(row));
+    return side->Defer(table_.HashOf(key_.data()).partition_bits(), row);
   }
 
   SqlStatus DeferRest(const std::vector<sql::ExprPtr>& keys, BatchedInput* side) {
@@ -144,8 +145,8 @@ class HashJoinOp final : public Operator {
   SqlStatus SplitBoth() {
     was_split_ = left_done_ = true;
     for (size_t i = 0; i < rows_.size(); ++i) {
-      Row row(rows_[i], rows_[i] + node_.right->columns.size());
-      SQL_RETURN_IF_ERROR(Defer(node_.right_keys, std::move(row), &right_));
+      SQL_RETURN_IF_ERROR(
+          Defer(node_.right_keys, {rows_[i], node_.right->columns.size()}, &right_));
     }
     ClearTable();
     SQL_RETURN_IF_ERROR(DeferRest(node_.right_keys, &right_));

@@ -1,12 +1,21 @@
 #include "writer-node/executor/row_store.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "common/env/give_way.h"
+#include "common/sql/batch/row_batch.h"
 #include "common/sql/row.h"
 
 namespace borealis::executor {
+namespace {
+
+// Leaves room for the last row, the offsets and the doubling of the buffer.
+constexpr size_t kFullPageBytes = kSpillPageBytes * 3 / 8;
+static_assert(kFullPageBytes <= UINT16_MAX);
+
+}  // namespace
 
 size_t MemoryOf(const sql::Row& row) {
   size_t bytes = sizeof(sql::Row);
@@ -14,7 +23,7 @@ size_t MemoryOf(const sql::Row& row) {
   return bytes;
 }
 
-void SerializeRow(const sql::Row& row, Bytes* out) {
+void SerializeRow(std::span<const sql::Datum> row, Bytes* out) {
   PutVarint(out, row.size());
   for (const sql::Datum& value : row) sql::EncodeDatum(value, out);
 }
@@ -38,23 +47,40 @@ RowStore::RowStore(size_t memory_bytes, spill::Space space)
 RowStore::~RowStore() = default;
 
 sql::SqlStatus RowStore::Append(sql::Row row) {
-  const size_t bytes = MemoryOf(row);
-  if (size() == kept_.size() && !file_.workspace().ShouldSpill(kept_bytes_ + bytes, memory_max_)) {
-    kept_bytes_ += bytes;
-    kept_.push_back(std::move(row));
-    return {};
-  }
-  last_page_bytes_ += bytes;
-  last_page_.push_back(std::move(row));
-  return last_page_bytes_ < kSpillPageBytes ? sql::SqlStatus() : WriteLastPage();
+  if (!Keeps(row)) return Spill(row);
+  kept_.push_back(std::move(row));
+  return {};
+}
+
+sql::SqlStatus RowStore::AppendCopy(std::span<const sql::Datum> row) {
+  if (!Keeps(row)) return Spill(row);
+  kept_.emplace_back(row.begin(), row.end());
+  return {};
+}
+
+bool RowStore::Keeps(std::span<const sql::Datum> row) {
+  if (size() != kept_.size()) return false;
+  const size_t bytes = kept_bytes_ + sizeof(sql::Row) + sql::BytesOfValues(row.data(), row.size());
+  if (file_.workspace().ShouldSpill(bytes, memory_max_)) return false;
+  kept_bytes_ = bytes;
+  return true;
+}
+
+sql::SqlStatus RowStore::Spill(std::span<const sql::Datum> row) {
+  // A full page is still here if its write failed.
+  if (last_page_.size() >= kFullPageBytes) SQL_RETURN_IF_ERROR(WriteLastPage());
+  last_offsets_.push_back(static_cast<uint16_t>(last_page_.size()));
+  SerializeRow(row, &last_page_);
+  return last_page_.size() < kFullPageBytes ? sql::SqlStatus() : WriteLastPage();
 }
 
 void RowStore::Clear() {
   kept_.clear();
-  last_page_.clear();
+  Bytes().swap(last_page_);
+  last_offsets_.clear();
   pages_.clear();
   file_.Clear();
-  kept_bytes_ = last_page_bytes_ = written_rows_ = 0;
+  kept_bytes_ = written_rows_ = 0;
   ++generation_;
 }
 
@@ -76,44 +102,59 @@ sql::SqlStatus RowStore::ForEachBatch(size_t begin, size_t end, size_t rows_max,
 }
 
 sql::SqlStatus RowStore::WriteLastPage() {
-  Bytes bytes;
-  for (const sql::Row& row : last_page_) SerializeRow(row, &bytes);
+  const size_t rows_bytes = last_page_.size();
+  last_page_.append(reinterpret_cast<const char*>(last_offsets_.data()),
+                    last_offsets_.size() * sizeof(uint16_t));
   const uint64_t offset = file_bytes();
-  SQL_RETURN_IF_ERROR(SpillError(file_.Write(offset, bytes)));
-  written_rows_ += last_page_.size();
-  pages_.push_back({written_rows_, offset + bytes.size()});
+  if (const Status written = file_.Write(offset, last_page_); !written.ok()) {
+    last_page_.resize(rows_bytes);
+    return SpillError(written);
+  }
+  written_rows_ += last_offsets_.size();
+  pages_.push_back({written_rows_, offset + last_page_.size()});
+  last_offsets_.clear();
   last_page_.clear();
-  last_page_bytes_ = 0;
+  if (last_page_.capacity() > kSpillPageBytes) last_page_.shrink_to_fit();
   return {};
 }
 
-sql::SqlStatus RowStore::ReadPage(size_t page, std::vector<sql::Row>* rows) const {
-  const Page before = page == 0 ? Page() : pages_[page - 1];
-  const Result<Bytes> bytes = file_.Read(before.end, pages_[page].end - before.end);
-  SQL_RETURN_IF_ERROR(SpillError(bytes.status()));
-  ByteReader in(*bytes);
-  rows->resize(pages_[page].rows_end - before.rows_end);
-  for (sql::Row& row : *rows) SQL_RETURN_IF_ERROR(DeserializeRow(&in, &row));
-  return in.done() ? sql::SqlStatus() : sql::SqlStatus("XX001", "a temporary file is damaged");
+sql::SqlResult<ByteView> RowStore::Reader::Find(size_t index) {
+  if (index >= store_->written_rows_) {
+    return ByteView(store_->last_page_)
+        .substr(store_->last_offsets_[index - store_->written_rows_]);
+  }
+  if (index < first_ || index >= end_) {
+    const std::vector<Page>& pages = store_->pages_;
+    const auto page = std::partition_point(pages.begin(), pages.end(),
+                                           [&](const Page& p) { return p.rows_end <= index; });
+    const Page before = page == pages.begin() ? Page() : page[-1];
+    Result<Bytes> bytes = store_->file_.Read(before.end, page->end - before.end);
+    SQL_RETURN_IF_ERROR(SpillError(bytes.status()));
+    page_ = std::move(*bytes);
+    first_ = before.rows_end;
+    end_ = page->rows_end;
+  }
+  uint16_t offset = 0;
+  std::memcpy(&offset, &page_[page_.size() - (end_ - index) * sizeof(offset)], sizeof(offset));
+  if (offset >= page_.size()) return sql::SqlStatus("XX001", "a temporary file is damaged");
+  return ByteView(page_).substr(offset);
 }
 
 sql::SqlResult<const sql::Row*> RowStore::Reader::At(size_t index) {
   if (index < store_->kept_.size()) return &store_->kept_[index];
   index -= store_->kept_.size();
-  if (index >= store_->written_rows_) return &store_->last_page_[index - store_->written_rows_];
-  if (generation_ != store_->generation_ || index < first_ || index >= first_ + rows_.size()) {
-    const std::vector<Page>& pages = store_->pages_;
-    const auto page = std::partition_point(pages.begin(), pages.end(),
-                                           [&](const Page& p) { return p.rows_end <= index; });
-    if (sql::SqlStatus status = store_->ReadPage(static_cast<size_t>(page - pages.begin()), &rows_);
-        !status.ok()) {
-      rows_.clear();
-      return status;
-    }
-    first_ = page->rows_end - rows_.size();
-    generation_ = store_->generation_;
+  if (std::exchange(generation_, store_->generation_) != store_->generation_) {
+    first_ = end_ = 0;
+    row_index_ = SIZE_MAX;
   }
-  return &std::as_const(rows_)[index - first_];
+  if (index != row_index_) {
+    row_index_ = SIZE_MAX;
+    SQL_ASSIGN_OR_RETURN(const ByteView bytes, Find(index));
+    ByteReader in(bytes);
+    SQL_RETURN_IF_ERROR(DeserializeRow(&in, &row_));
+    row_index_ = index;
+  }
+  return &std::as_const(row_);
 }
 
 }  // namespace borealis::executor

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "common/sql/datum.h"
@@ -12,12 +13,13 @@
 
 namespace borealis::executor {
 
-inline constexpr size_t kSpillPageBytes = 64u << 10;  // of rows in memory
+inline constexpr size_t kSpillPageBytes = 64u << 10;  // of memory for one page
 inline constexpr size_t kBatchBytes = 2u << 20;       // of rows that are handled together
 
 // Rows are appended and then read in any order, also in turns. The first `memory_bytes` of them
-// stay in memory, or fewer when the workspace is tight. The others are written in pages to a
-// temporary file. Not thread-safe. File errors are those of SpillError().
+// stay in memory, or fewer when the workspace is tight. The others are serialized at once and
+// written in pages to a temporary file: the rows, then the offset of each in 16 bits. Not
+// thread-safe. File errors are those of SpillError().
 class RowStore {
  public:
   RowStore(size_t memory_bytes, spill::Space space);
@@ -26,9 +28,10 @@ class RowStore {
   RowStore& operator=(const RowStore&) = delete;
 
   sql::SqlStatus Append(sql::Row row);
+  sql::SqlStatus AppendCopy(std::span<const sql::Datum> row);
   void Clear();
-  size_t size() const { return kept_.size() + written_rows_ + last_page_.size(); }
-  size_t memory_bytes() const { return kept_bytes_ + last_page_bytes_; }
+  size_t size() const { return kept_.size() + written_rows_ + last_offsets_.size(); }
+  size_t memory_bytes() const { return kept_bytes_ + last_page_.size(); }
   uint64_t file_bytes() const { return pages_.empty() ? 0 : pages_.back().end; }
 
   // Calls `visit` with the rows [begin, end), a bounded number of rows and bytes at a time.
@@ -44,10 +47,16 @@ class RowStore {
     sql::SqlResult<const sql::Row*> At(size_t index);
 
    private:
+    // Returns the bytes from a serialized row to the end of its page.
+    sql::SqlResult<ByteView> Find(size_t index);
+
+    // Indexes count the serialized rows.
     const RowStore* store_;
     uint64_t generation_ = 0;
-    size_t first_ = 0;  // among the written rows
-    std::vector<sql::Row> rows_;
+    Bytes page_;
+    size_t first_ = 0, end_ = 0;  // the rows of page_
+    sql::Row row_;
+    size_t row_index_ = SIZE_MAX;
   };
 
  private:
@@ -56,8 +65,10 @@ class RowStore {
     uint64_t end = 0;     // offset
   };
 
+  // Counts the row's memory and returns true if the row stays in memory.
+  bool Keeps(std::span<const sql::Datum> row);
+  sql::SqlStatus Spill(std::span<const sql::Datum> row);
   sql::SqlStatus WriteLastPage();
-  sql::SqlStatus ReadPage(size_t page, std::vector<sql::Row>* rows) const;
 
   const size_t memory_max_;
   std::vector<sql::Row> kept_;
@@ -65,15 +76,15 @@ class RowStore {
   spill::TempFile file_;
   std::vector<Page> pages_;
   size_t written_rows_ = 0;
-  std::vector<sql::Row> last_page_;  // not yet written
-  size_t last_page_bytes_ = 0;
+  Bytes last_page_;  // not yet written
+  std::vector<uint16_t> last_offsets_;
   uint64_t generation_ = 0;  // Clear() raises it
 };
 
 size_t MemoryOf(const sql::Row& row);
 
 // Append and read a row in the format of temporary files.
-void SerializeRow(const sql::Row& row, Bytes* out);
+void SerializeRow(std::span<const sql::Datum> row, Bytes* out);
 sql::SqlStatus DeserializeRow(ByteReader* in, sql::Row* row);
 
 // Translates the failure of a temporary file: 53400 beyond temp_file_limit, 53100 for a full disk,
