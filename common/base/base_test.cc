@@ -13,6 +13,16 @@ TEST(Crc32c, MatchesThePublishedCheckValue) {
   EXPECT_EQ(Crc32c(""), 0u);
 }
 
+TEST(Crc32c, OfLongDataEqualsThatOfItsSingleBytes) {
+  Bytes data;
+  uint32_t by_bytes = 0;
+  for (uint32_t i = 0; i < 4000; i++) {
+    data.push_back(static_cast<char>(i * 2654435761u >> 24));
+    by_bytes = Crc32cExtend(by_bytes, ByteView(data).substr(i));
+    ASSERT_EQ(Crc32c(data), by_bytes) << data.size();
+  }
+}
+
 TEST(Crc32c, ExtendsAcrossAnySplit) {
   std::string text = "the quick brown fox jumps over the lazy dog, twice";
   for (size_t i = 0; i <= text.size(); i++) {
