@@ -26,7 +26,7 @@ class DamageTest : public ::testing::Test {
     options.directory = root_ + "/store";
     options.cluster = *ClusterId::Parse("6f9619ff-8b86-4011-b42d-00c04fc964ff");
     options.files = &env::PosixFileSystem();
-    options.write_buffer_bytes = 1 << 20;  // tables of 2 MiB
+    options.write_buffer_bytes = 4 << 20;  // tables of 2 MiB
     auto store = OpenRocksStore(options);
     EXPECT_TRUE(store.ok()) << store.status().ToString();
     return store.ok() ? std::move(*store) : nullptr;

@@ -16,6 +16,7 @@
 #include <mutex>
 
 #include "common/env/process.h"
+#include "storage-node/mvcc/rocks_file_checksum.h"
 #include "storage-node/mvcc/rocks_store_impl.h"
 
 namespace borealis::mvcc {
@@ -94,7 +95,7 @@ rocksdb::Options RocksStore::DbOptions(const Options& options) {
   db.avoid_flush_during_shutdown = true;
   db.max_bgerror_resume_count = 0;  // see ErrorListener
   // Kept with each table file from its writing on, and compared by whoever gets a copy.
-  db.file_checksum_gen_factory = rocksdb::GetFileChecksumGenCrc32cFactory();
+  db.file_checksum_gen_factory = std::make_shared<FileChecksums>();
   db.listeners.push_back(
       std::make_shared<ErrorListener>([this](const Status& why) { OnBackgroundError(why); }));
   db.listeners.push_back(std::make_shared<CompactionEnds>(&deletes_));
@@ -125,9 +126,11 @@ std::vector<rocksdb::ColumnFamilyDescriptor> RocksStore::Families(
   table.cache_index_and_filter_blocks = true;
   rows.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   rows.level_compaction_dynamic_level_bytes = true;
-  // RocksDB's own proportions, by the size of a memtable: a test's small one gives several levels.
-  rows.target_file_size_base = 2 * options.write_buffer_bytes;
-  rows.max_bytes_for_level_base = 8 * options.write_buffer_bytes;
+  // Every four flushed memtables are merged with the whole first level, so that level is kept about
+  // as large as they are once compressed. A test's small memtable gives several levels.
+  rows.max_bytes_for_level_base = 2 * options.write_buffer_bytes;
+  rows.target_file_size_base = options.write_buffer_bytes / 2;
+  rows.target_file_size_multiplier = 2;
   rows.compaction_filter_factory = garbage_;
   // What a compaction had to keep, since the horizon was lower then, goes with the next one; none
   // may stay away for long, also where nothing is written. New data reaches the last level within
