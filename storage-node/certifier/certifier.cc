@@ -4,6 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/base/checksum.h"
+#include "common/base/huge_pages.h"
 #include "common/base/mutant.h"
 #include "storage-node/certifier/modes.h"
 #include "storage-node/certifier/retained_records.h"
@@ -38,7 +39,7 @@ Certifier::Certifier(const Options& options)
     : window_keys_max_(std::max<uint64_t>(options.window_keys_max, 1)),
       bucket_mask_((uint64_t{1} << options.bucket_bits) - 1),
       retained_keys_max_(options.retained_keys_max),
-      buckets_(uint64_t{1} << options.bucket_bits) {
+      buckets_(MakeLargeTable<ModeVersions>(uint64_t{1} << options.bucket_bits)) {
   BOREALIS_CHECK(options.bucket_bits <= 28);
 }
 

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "storage-node/certifier/modes.h"
+
 namespace borealis::certifier {
 namespace {
 
@@ -15,10 +17,6 @@ constexpr uint64_t kEntryModes = (1 << kModes) - 1;
 
 uint64_t EntryOfHash(uint64_t hash) {
   return hash >> 16 & ~kEntryModes;
-}
-
-bool InSameIndex(ByteView a, ByteView b) {
-  return a.substr(0, kIndexPrefixBytes) == b.substr(0, kIndexPrefixBytes);
 }
 
 }  // namespace
@@ -48,9 +46,9 @@ bool KeyBlocks::Add(ByteView key, const KeySet::Key& added) {
   block.last.assign(key);
   block.modes |= added.modes;
   if (!coarse_) {
-    const uint64_t entry = EntryOfHash(added.hash) | added.modes;
-    PutU32(&block.entries, static_cast<uint32_t>(entry));
-    PutU16(&block.entries, static_cast<uint16_t>(entry >> 32));
+    char entry[sizeof(uint64_t)];
+    SetU64(entry, EntryOfHash(added.hash) | added.modes);
+    block.entries.append(entry, kEntryBytes);
   }
   exact_bytes_ += BytesOf(block);
   return true;

@@ -23,6 +23,11 @@ bool Collides(const Access& access, uint8_t modes) {
   return Modifies(access) && (modes & kModificationBit) != 0;
 }
 
+bool Continues(const Access& before, const Access& next) {
+  return Modifies(before) && Modifies(next) && InSameIndex(before.key, next.key) &&
+         before.key < next.key;
+}
+
 Mode Strongest(uint8_t modes) {
   for (int slot = kModificationSlot; slot >= 0; --slot) {
     if ((modes >> slot & 1) != 0) return static_cast<Mode>(slot + 1);
@@ -177,7 +182,14 @@ LargeRecord LargeTxns::Stage(TxnId txn, std::span<const Access> accesses) {
   for (const Access& access : accesses) {
     BOREALIS_CHECK(IsRecorded(access));
     AddKey(access, large.get());
-    Touch(access, large.get());
+  }
+  for (size_t begin = 0, end = 0; begin < accesses.size(); begin = end) {
+    // Of a run of ascending modifications in one index, only the ends can move its bounds.
+    for (end = begin + 1; end < accesses.size() && Continues(accesses[end - 1], accesses[end]);) {
+      ++end;
+    }
+    Touch(accesses[begin], large.get());
+    if (end - begin > 1) Touch(accesses[end - 1], large.get());
   }
   open_keys_ += large->cost() - before;
   if (large->blocks != nullptr) LimitBlocks();

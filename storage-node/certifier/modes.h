@@ -2,6 +2,8 @@
 // ModeVersions, that is Mode m + 1.
 #pragma once
 
+#include <cstring>
+
 #include "storage-node/certifier/certifier.h"
 
 namespace borealis::certifier {
@@ -37,6 +39,11 @@ inline uint8_t RecordedModes(const Access& access) {
   const int lock =
       access.kind == Kind::kWriteUnchecked ? 0 : 1 << (static_cast<int>(access.kind) - 1);
   return static_cast<uint8_t>(lock | (Modifies(access) ? 1 << kModificationSlot : 0));
+}
+
+inline bool InSameIndex(ByteView a, ByteView b) {
+  if (a.size() < kIndexPrefixBytes || b.size() < kIndexPrefixBytes) return a == b;
+  return std::memcmp(a.data(), b.data(), kIndexPrefixBytes) == 0;
 }
 
 }  // namespace borealis::certifier

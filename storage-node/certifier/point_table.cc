@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/base/huge_pages.h"
 
 namespace borealis::certifier {
 namespace {
@@ -144,7 +145,7 @@ std::vector<uint64_t> PointTable::SortedHashes() const {
 }
 
 void PointTable::Grow() {
-  std::vector<Line> old(lines_.size() * 2);
+  std::vector<Line> old = MakeLargeTable<Line>(lines_.size() * 2);
   old.swap(lines_);
   mask_ = mask_ * 2 + 1;
   for (const Line& line : old) {
