@@ -12,6 +12,9 @@ namespace {
 
 constexpr size_t kBufferBytes = 128 << 10;
 constexpr size_t kBufferKeepMax = 1 << 20;
+// A bulk load sends large frames, with a few small ones between them.
+constexpr size_t kBulkBufferKeepMax = 8 << 20;
+constexpr size_t kFramesToKeepBulkBuffer = 16;
 // Below this a copy is cheaper than another element of the system call's list.
 constexpr size_t kCopyMax = 8 << 10;
 // How a TLS handshake begins: the record's type and the version's high byte.
@@ -174,7 +177,8 @@ void ChannelCore::StartRead() {
 // The buffer grows by doubling, as bytes arrive: a header alone takes no memory.
 void ChannelCore::MakeRoom() {
   if (begin_ == end_) begin_ = end_ = 0;
-  if (begin_ == 0 && end_ == 0 && buffer_.size() > kBufferKeepMax) {
+  if (begin_ == 0 && end_ == 0 && buffer_.size() > kBufferKeepMax &&
+      (buffer_.size() > kBulkBufferKeepMax || frames_since_large_ > kFramesToKeepBulkBuffer)) {
     std::vector<char>(kBufferBytes).swap(buffer_);
   }
   const size_t needed = std::max(frame_bytes_, kFrameHeaderBytes);
@@ -234,6 +238,7 @@ bool ChannelCore::DispatchOne() {
     return false;
   }
   begin_ += frame_bytes_;
+  frames_since_large_ = frame_bytes_ > kBufferBytes ? 0 : frames_since_large_ + 1;
   frame_bytes_ = 0;
   if (options_.stats != nullptr) Count(options_.stats->frames_received);
   if (header->type == kFrameRefuse) {

@@ -72,6 +72,7 @@ class ChannelCore : public std::enable_shared_from_this<ChannelCore> {
   size_t begin_ = 0;
   size_t end_ = 0;
   size_t frame_bytes_ = 0;  // of the frame at begin_, once its header is known; else 0
+  size_t frames_since_large_ = 0;
 
   // Output of this turn: whole parts, then `tail_`, which gathers headers and small payloads.
   std::vector<Bytes> parts_;
