@@ -36,15 +36,17 @@ namespace {
 
 // A block of class c has at least 16c + 8 bytes. These are glibc's own sizes, so none is wasted.
 constexpr size_t kClasses = 129;
+// Batches of rows free and allocate small blocks by the thousand.
+constexpr size_t kSmallClasses = 12;
+constexpr size_t kSmallClassBytesMax = 96 << 10;
 constexpr size_t kClassBytesMax = 8 << 10;
-constexpr size_t kClassBlocksMax = 128;
 
 constexpr size_t BytesOfClass(size_t size_class) {
   return 16 * size_class + 8;
 }
 
 constexpr size_t kLargestBlockBytes = BytesOfClass(kClasses - 1);
-static_assert(kClasses * kClassBytesMax <= kCachedBytesMax);
+static_assert(kSmallClasses * kSmallClassBytesMax + (kClasses - kSmallClasses) * kClassBytesMax <= kCachedBytesMax);
 
 // glibc's smallest block is of class 1.
 constexpr size_t ClassOfRequest(size_t bytes) {
@@ -72,7 +74,7 @@ struct ThreadCache {
 struct OpenCache {
   OpenCache() {
     for (size_t c = 1; c < kClasses; ++c) {
-      cache.lists[c].room = std::min(kClassBytesMax / BytesOfClass(c), kClassBlocksMax);
+      cache.lists[c].room = (c < kSmallClasses ? kSmallClassBytesMax : kClassBytesMax) / BytesOfClass(c);
     }
   }
   ~OpenCache() {

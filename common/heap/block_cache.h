@@ -14,7 +14,7 @@
 
 namespace borealis::heap {
 
-inline constexpr size_t kCachedBytesMax = 1100 << 10;  // of one thread
+inline constexpr size_t kCachedBytesMax = 2100 << 10;  // of one thread
 
 // Returns whether this build has the cache.
 bool CachesBlocks();

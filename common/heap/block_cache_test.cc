@@ -31,7 +31,7 @@ TEST(BlockCache, KeepsABoundedAmountAndUsesItAgain) {
   if (!CachesBlocks()) GTEST_SKIP() << "a sanitizer owns the heap";
   StringsOfAllSizes(10);
   const size_t full = CachedBytes();
-  EXPECT_GT(full, kCachedBytesMax / 2);
+  EXPECT_GT(full, kCachedBytesMax / 3);
   EXPECT_LE(full, kCachedBytesMax);
   const std::string taken(1000, 'x');
   EXPECT_LE(CachedBytes() + taken.size(), full + 100);
