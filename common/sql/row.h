@@ -41,10 +41,12 @@ class RowDecoder {
   Status Decode(ByteView row, Datum* out) const;
   // Does the same, but strings and numerics borrow from `row` (datum.h).
   Status BorrowValues(ByteView row, Datum* out) const {
-    return TryBorrowed(row, out) ? Status() : ReadAny(row, out);
+    return ReadCommon<true>(row, out) ? Status() : ReadAny(row, out);
   }
-  // For tight loops: does the same for the common kinds of row. After false, call Decode().
-  bool TryBorrowed(ByteView row, Datum* out) const { return ReadCommon<true>(row, out); }
+  // Does that for up to kRowsTogether rows, and faster. rows[i] goes to out + i * width. The
+  // `later` rows, which the next call will decode, are brought into the cache meanwhile.
+  static constexpr size_t kRowsTogether = 32;
+  Status BorrowRows(std::span<const ByteView> rows, std::span<const ByteView> later, Datum* out, size_t width) const;
   size_t wanted() const { return by_id_.size(); }
 
  private:

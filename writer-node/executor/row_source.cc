@@ -19,15 +19,17 @@ constexpr uint32_t kFirstBatchPageRows = 1024;
 // Decodes the first `count` rows. Those that follow are on their way into the cache meanwhile.
 Status DecodeRows(const sql::RowDecoder& decoder, std::span<const txn::RowView> rows, size_t count,
                   sql::BatchBuffer* buffer) {
-  constexpr size_t kPrefetchedRows = 24;
-  for (size_t i = 0; i < count; ++i) {
-    if (i + kPrefetchedRows < rows.size()) {
-      const ByteView later = rows[i + kPrefetchedRows].value;
-      __builtin_prefetch(later.data());
-      __builtin_prefetch(later.data() + std::min<size_t>(later.size(), 40));
-    }
-    if (decoder.TryBorrowed(rows[i].value, buffer->row(i))) continue;
-    RETURN_IF_ERROR(decoder.Decode(rows[i].value, buffer->row(i)));
+  constexpr size_t kTogether = sql::RowDecoder::kRowsTogether;
+  ByteView values[2 * kTogether];
+  for (size_t first = 0; first < count; first += kTogether) {
+    const size_t size = std::min(kTogether, count - first);
+    const size_t known = std::min(size + kTogether, rows.size() - first);
+    // The rows that were listed as later ones are now the first.
+    const size_t listed = first == 0 ? 0 : std::min(kTogether, known);
+    std::copy_n(values + kTogether, listed, values);
+    for (size_t i = listed; i < known; ++i) values[i] = rows[first + i].value;
+    RETURN_IF_ERROR(decoder.BorrowRows({values, size}, {values + size, known - size},
+                                       buffer->row(first), buffer->width()));
   }
   return Status::Ok();
 }

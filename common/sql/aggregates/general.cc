@@ -32,7 +32,7 @@ class CountState final : public AggregateState {
 // Combines the non-null values two at a time; the result is null if there are none.
 class FoldState : public AggregateState {
  public:
-  SqlStatus Add(const Datum* args) final {
+  SqlStatus Add(const Datum* args) override {
     if (args[0].is_null()) return {};
     if (!value_.is_null()) return Combine(args[0], &value_);
     value_ = args[0];
@@ -46,23 +46,28 @@ class FoldState : public AggregateState {
   SqlResult<Datum> Finish() final { return value_; }
   size_t memory_bytes() const final { return 64 + value_.memory_bytes(); }
 
+ protected:
+  Datum value_;
+
  private:
   virtual SqlStatus Combine(const Datum& next, Datum* value) const = 0;
-
-  Datum value_;
 };
 
 class ExtremeState final : public FoldState {
  public:
   ExtremeState(const AggregateSetup& setup, bool max) : type_(setup.args[0]), max_(max) {}
 
+  SqlStatus Add(const Datum* args) override {
+    if (args[0].kind() != DatumKind::kInt || value_.kind() != DatumKind::kInt) {
+      return FoldState::Add(args);
+    }
+    if (max_ == (args[0].int_value() > value_.int_value())) value_.SetInt(args[0].int_value());
+    return {};
+  }
+
  private:
   // Of equal values, such as 1.0 and 1.00, the last is kept, but of char(n) the first.
   SqlStatus Combine(const Datum& next, Datum* value) const override {
-    if (next.kind() == DatumKind::kInt && value->kind() == DatumKind::kInt) {
-      if (max_ == (next.int_value() > value->int_value())) value->SetInt(next.int_value());
-      return {};
-    }
     const int order = CompareTyped(type_, next, *value);
     if (order == 0 ? type_.oid != oid::kBpchar : max_ == (order > 0)) *value = next;
     return {};

@@ -52,6 +52,9 @@ class KeyTable {
     }
   }
 
+  // Does HashOf() and Find() for each key, and faster.
+  void FindAll(RowBatch keys, Hash* hashes, uint32_t* ids) const;
+
   // Copies a key that is absent, and returns its number.
   uint32_t Add(const Datum* key, Hash hash);
   // Empties the table in several steps, so that the caller can yield in between. Returns false when
@@ -59,6 +62,9 @@ class KeyTable {
   bool ClearSome();
 
  private:
+  // A small table is kept sparser: a collision costs a mispredicted branch for each row of its key.
+  static constexpr size_t kSparseSlotsMax = 4096;
+
   struct Slot {
     uint64_t bits = 0;
     uint32_t id = kAbsent;
