@@ -202,8 +202,8 @@ class AggregateOp final : public Operator, private PartialGroupSink {
     uint32_t size = 0;
     uint32_t finished = 0;
   };
-  // What is deferred are the values, because the expressions may be volatile: a projected row and
-  // then its set, or a member's group and then this mark.
+  // What is deferred are the values, because the expressions may be volatile: a set and then a
+  // projected row, or this mark and then a member's group.
   static constexpr int64_t kPartialGroup = -1;
   static constexpr uint32_t kDeferred = sql::KeyTable::kAbsent;
 
@@ -256,13 +256,21 @@ class AggregateOp final : public Operator, private PartialGroupSink {
   }
 
   SqlStatus AddDeferred() {
-    for (Row row;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(&row));
-      if (!more) return {};
-      const int64_t set = row.back().int_value();
-      const Datum* const values = row.data();
-      SQL_RETURN_IF_ERROR(set == kPartialGroup ? AddPartial(values)
-                                               : AddToSet(static_cast<size_t>(set), {&values, 1}));
+    for (;;) {
+      SQL_ASSIGN_OR_RETURN(sql::RowBatch rows, input_.NextRows());
+      if (rows.empty()) return {};
+      while (!rows.empty()) {
+        const int64_t set = rows[0][0].int_value();
+        const Datum* values[sql::kBatchRowsMax];
+        size_t count = 0;
+        for (; count < rows.size() && rows[count][0].int_value() == set; ++count) {
+          values[count] = rows[count] + 1;
+        }
+        SQL_RETURN_IF_ERROR(set == kPartialGroup
+                                ? AddPartial({values, count})
+                                : AddToSet(static_cast<size_t>(set), {values, count}));
+        rows = rows.subspan(count);
+      }
     }
   }
 
@@ -301,17 +309,21 @@ class AggregateOp final : public Operator, private PartialGroupSink {
     const bool in_place = keys.back() + 1 == std::ssize(keys) && std::ranges::is_sorted(keys);
     if (!in_place) probe_.resize(keys.size());
     sql::KeyTable& table = sets_[set].positions;
+    if (hashes_.size() < rows.size()) hashes_.resize(rows.size());
+    if (in_place) table.FindAll(rows, hashes_.data(), positions);
     for (size_t i = 0; i < rows.size(); ++i) {
+      // A key that was absent may have been added for an earlier row since.
+      if (in_place && positions[i] != sql::KeyTable::kAbsent) continue;
       for (size_t k = 0; !in_place && k < keys.size(); ++k) probe_[k].Alias(rows[i][keys[k]]);
       const Datum* const key = in_place ? rows[i] : probe_.data();
-      const sql::KeyTable::Hash hash = table.HashOf(key);
+      const sql::KeyTable::Hash hash = in_place ? hashes_[i] : table.HashOf(key);
       positions[i] = table.Find(key, hash);
       if (positions[i] != sql::KeyTable::kAbsent) continue;
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
       if (input_.IsFull(memory_.bytes())) {
         deferred_.resize((partial ? node_.keys.size() + calls_.size() : width_) + 1);
-        for (size_t k = 0; k + 1 < deferred_.size(); ++k) deferred_[k].Alias(rows[i][k]);
-        deferred_.back().SetInt(partial ? kPartialGroup : static_cast<int64_t>(set));
+        deferred_[0].SetInt(partial ? kPartialGroup : static_cast<int64_t>(set));
+        for (size_t k = 1; k < deferred_.size(); ++k) deferred_[k].Alias(rows[i][k - 1]);
         SQL_RETURN_IF_ERROR(input_.Defer(hash.partition_bits(), deferred_));
         continue;
       }
@@ -343,17 +355,20 @@ class AggregateOp final : public Operator, private PartialGroupSink {
     ByteReader in(record);
     partial_.resize(node_.keys.size() + calls_.size());
     for (Datum& value : partial_) SQL_RETURN_IF_BASE_ERROR(sql::DecodeDatum(&in, &value));
-    return AddPartial(partial_.data());
+    const Datum* const values = partial_.data();
+    return AddPartial({&values, 1});
   }
 
-  // Adds a member's group: its keys, and the saved state of each call. There is only one set.
-  SqlStatus AddPartial(const Datum* values) {
-    uint32_t position = 0;
-    SQL_RETURN_IF_ERROR(Locate(0, {&values, 1}, true, &position));
-    for (size_t call = 0; position != kDeferred && call < calls_.size(); ++call) {
-      SQL_RETURN_IF_ERROR(
-          CallOf(0, position, call)
-              .MergeSaved(calls_[call], values[node_.keys.size() + call], &memory_));
+  // Adds members' groups: the keys, and the saved state of each call. There is only one set.
+  SqlStatus AddPartial(sql::RowBatch groups) {
+    uint32_t positions[sql::kBatchRowsMax];
+    SQL_RETURN_IF_ERROR(Locate(0, groups, true, positions));
+    for (size_t i = 0; i < groups.size(); ++i) {
+      const Datum* const saved = groups[i] + node_.keys.size();
+      for (size_t call = 0; positions[i] != kDeferred && call < calls_.size(); ++call) {
+        CallState& target = CallOf(0, positions[i], call);
+        SQL_RETURN_IF_ERROR(target.MergeSaved(calls_[call], saved[call], &memory_));
+      }
     }
     return {};
   }
@@ -368,7 +383,8 @@ class AggregateOp final : public Operator, private PartialGroupSink {
   std::vector<Groups> sets_;
   MemoryAccount memory_;
   Row probe_, partial_, deferred_;
-  size_t set_ = 0;  // whose groups are being handed out
+  std::vector<sql::KeyTable::Hash> hashes_;  // of the rows that Locate() has at hand
+  size_t set_ = 0;                           // whose groups are being handed out
 };
 
 }  // namespace

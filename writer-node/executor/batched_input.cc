@@ -8,11 +8,8 @@
 namespace borealis::executor {
 namespace {
 
-// Each part takes a page of memory and, once that is full, a file.
-constexpr int kBitsPerSplit = 6;
-constexpr size_t kPartsPerSplit = size_t{1} << kBitsPerSplit;
 // Splitting does not help against one frequent key, so it ends; the memory limit then decides.
-constexpr int kSplitsMax = 4;
+constexpr size_t kSplitsMax = 3;
 constexpr size_t kHashMemoryFactor = 2;  // PostgreSQL's default hash_mem_multiplier
 
 }  // namespace
@@ -26,9 +23,8 @@ void ClearRows(sql::RowArena* rows) {
 }
 
 SqlStatus BatchedInput::Open(Operator* source) {
-  if (rows_ != nullptr) rows_->Clear();
-  for (Batch& batch : waiting_) batch.rows->Clear();
-  waiting_.clear();
+  for (Level& level : levels_) level.rows->Release();
+  levels_.clear();
   level_ = 0;
   split_ = ended_ = false;
   source_ = source;
@@ -37,11 +33,9 @@ SqlStatus BatchedInput::Open(Operator* source) {
 
 SqlResult<bool> BatchedInput::Next(Row* row) {
   if (is_first()) return source_->Next(row);
-  if (position_ == rows_->size()) return false;
   SQL_RETURN_IF_ERROR(state_->CheckCancel());
-  SQL_ASSIGN_OR_RETURN(const Row* found, reader_.At(position_++));
-  *row = *found;
-  return true;
+  const Level& level = levels_[level_ - 1];
+  return level.rows->Take(level.parts_begun - 1, row);
 }
 
 SqlResult<sql::RowBatch> BatchedInput::NextRow() {
@@ -79,25 +73,21 @@ bool BatchedInput::IsFull(size_t bytes) const {
 
 void BatchedInput::Split() {
   if (std::exchange(split_, true)) return;
-  for (size_t i = 0; i < kPartsPerSplit; ++i) {
-    waiting_.push_back({std::make_unique<Spool>(state_, 0), level_ + 1});
-  }
+  levels_.push_back({std::make_unique<SplitRows>(state_)});
 }
 
 SqlStatus BatchedInput::Defer(size_t hash, std::span<const Datum> row) {
   Split();
-  const size_t part = (hash >> (level_ * kBitsPerSplit)) % kPartsPerSplit;
-  return waiting_[waiting_.size() - 1 - part].rows->AppendCopy(row);
+  const size_t part = (hash >> (level_ * SplitRows::kPartBits)) % SplitRows::kParts;
+  return levels_.back().rows->Append(part, row);
 }
 
 bool BatchedInput::NextBatch() {
-  if (waiting_.empty()) return false;
-  if (rows_ != nullptr) rows_->Clear();
-  rows_ = std::move(waiting_.back().rows);
-  level_ = waiting_.back().level;
-  waiting_.pop_back();
-  reader_ = rows_->NewReader();
-  position_ = 0;
+  const auto has_parts = [](const Level& level) { return level.parts_begun < SplitRows::kParts; };
+  if (std::ranges::none_of(levels_, has_parts)) return false;
+  for (; !has_parts(levels_.back()); levels_.pop_back()) levels_.back().rows->Release();
+  ++levels_.back().parts_begun;
+  level_ = levels_.size();
   split_ = ended_ = false;
   return true;
 }

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/sql/batch/key_table.h"
-#include "writer-node/executor/spool.h"
+#include "writer-node/executor/split_rows.h"
 
 namespace borealis::executor {
 
@@ -48,18 +48,17 @@ class BatchedInput {
   bool NextBatch();
 
  private:
-  struct Batch {
-    std::unique_ptr<Spool> rows;
-    int level = 0;
+  struct Level {
+    std::unique_ptr<SplitRows> rows;
+    size_t parts_begun = 0;
   };
 
   ExecState* const state_;
   Operator* source_ = nullptr;
-  int level_ = 0;
-  std::unique_ptr<Spool> rows_;  // of a later batch
-  RowStore::Reader reader_{nullptr};
-  size_t position_ = 0;
-  std::vector<Batch> waiting_;  // a stack; the parts of this batch are on top once it is split
+  // A later batch is the last part begun of levels_[level_ - 1]. Once it is split, its own parts
+  // follow as the next level.
+  std::vector<Level> levels_;
+  size_t level_ = 0;
   bool split_ = false;
   Row row_;                            // of NextRow()
   const Datum* row_values_ = nullptr;  // row_.data()

@@ -184,10 +184,11 @@ class HashJoinOp final : public Operator {
     probed_ = rows.first(keys.size());
     position_ = 0;
     candidates_.resize(keys.size());
-    for (size_t i = 0; i < keys.size(); ++i) {
-      // No key of the table has a NULL, so one that has finds nothing.
-      const uint32_t found = table_.Find(keys[i], table_.HashOf(keys[i]));
-      candidates_[i] = found == sql::KeyTable::kAbsent ? kNoRow : chains_[found].first;
+    hashes_.resize(keys.size());
+    // No key of the table has a NULL, so one that has finds nothing.
+    table_.FindAll(keys, hashes_.data(), candidates_.data());
+    for (uint32_t& found : candidates_) {
+      found = found == sql::KeyTable::kAbsent ? kNoRow : chains_[found].first;
     }
     return {};
   }
@@ -263,9 +264,10 @@ class HashJoinOp final : public Operator {
 
   // The left rows at hand.
   sql::RowBatch unprobed_, probed_;
-  std::vector<uint32_t> candidates_;  // for each probed row, the next right row to try
-  size_t position_ = 0;               // in probed_
-  bool matched_ = false;              // the row there
+  std::vector<sql::KeyTable::Hash> hashes_;  // of the probed rows
+  std::vector<uint32_t> candidates_;         // for each probed row, the next right row to try
+  size_t position_ = 0;                      // in probed_
+  bool matched_ = false;                     // the row there
   bool left_done_ = false;
   size_t unmatched_ = 0;  // the next right row to look at after that
   sql::BatchBuffer output_;

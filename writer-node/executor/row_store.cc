@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/env/give_way.h"
-#include "common/sql/batch/row_batch.h"
 #include "common/sql/row.h"
 
 namespace borealis::executor {
@@ -47,26 +46,14 @@ RowStore::RowStore(size_t memory_bytes, spill::Space space)
 RowStore::~RowStore() = default;
 
 sql::SqlStatus RowStore::Append(sql::Row row) {
-  if (!Keeps(row)) return Spill(row);
-  kept_.push_back(std::move(row));
-  return {};
-}
-
-sql::SqlStatus RowStore::AppendCopy(std::span<const sql::Datum> row) {
-  if (!Keeps(row)) return Spill(row);
-  kept_.emplace_back(row.begin(), row.end());
-  return {};
-}
-
-bool RowStore::Keeps(std::span<const sql::Datum> row) {
-  if (size() != kept_.size()) return false;
-  const size_t bytes = kept_bytes_ + sizeof(sql::Row) + sql::BytesOfValues(row.data(), row.size());
-  if (file_.workspace().ShouldSpill(bytes, memory_max_)) return false;
-  kept_bytes_ = bytes;
-  return true;
-}
-
-sql::SqlStatus RowStore::Spill(std::span<const sql::Datum> row) {
+  if (size() == kept_.size()) {
+    const size_t bytes = kept_bytes_ + MemoryOf(row);
+    if (!file_.workspace().ShouldSpill(bytes, memory_max_)) {
+      kept_bytes_ = bytes;
+      kept_.push_back(std::move(row));
+      return {};
+    }
+  }
   // A full page is still here if its write failed.
   if (last_page_.size() >= kFullPageBytes) SQL_RETURN_IF_ERROR(WriteLastPage());
   last_offsets_.push_back(static_cast<uint16_t>(last_page_.size()));
@@ -140,18 +127,29 @@ sql::SqlResult<ByteView> RowStore::Reader::Find(size_t index) {
   return ByteView(page_).substr(offset);
 }
 
+void RowStore::Reader::FollowGeneration() {
+  if (std::exchange(generation_, store_->generation_) == store_->generation_) return;
+  first_ = end_ = 0;
+  row_index_ = SIZE_MAX;
+}
+
+sql::SqlStatus RowStore::Reader::Get(size_t index, sql::Row* row) {
+  if (index < store_->kept_.size()) {
+    *row = store_->kept_[index];
+    return {};
+  }
+  FollowGeneration();
+  SQL_ASSIGN_OR_RETURN(const ByteView bytes, Find(index - store_->kept_.size()));
+  ByteReader in(bytes);
+  return DeserializeRow(&in, row);
+}
+
 sql::SqlResult<const sql::Row*> RowStore::Reader::At(size_t index) {
   if (index < store_->kept_.size()) return &store_->kept_[index];
-  index -= store_->kept_.size();
-  if (std::exchange(generation_, store_->generation_) != store_->generation_) {
-    first_ = end_ = 0;
-    row_index_ = SIZE_MAX;
-  }
+  FollowGeneration();
   if (index != row_index_) {
     row_index_ = SIZE_MAX;
-    SQL_ASSIGN_OR_RETURN(const ByteView bytes, Find(index));
-    ByteReader in(bytes);
-    SQL_RETURN_IF_ERROR(DeserializeRow(&in, &row_));
+    SQL_RETURN_IF_ERROR(Get(index, &row_));
     row_index_ = index;
   }
   return &std::as_const(row_);

@@ -28,7 +28,6 @@ class RowStore {
   RowStore& operator=(const RowStore&) = delete;
 
   sql::SqlStatus Append(sql::Row row);
-  sql::SqlStatus AppendCopy(std::span<const sql::Datum> row);
   void Clear();
   size_t size() const { return kept_.size() + written_rows_ + last_offsets_.size(); }
   size_t memory_bytes() const { return kept_bytes_ + last_page_.size(); }
@@ -45,16 +44,19 @@ class RowStore {
     explicit Reader(const RowStore* store) : store_(store) {}
     // Requires index < size(). The row is valid until the next call, or a change of the store.
     sql::SqlResult<const sql::Row*> At(size_t index);
+    // Copies that row.
+    sql::SqlStatus Get(size_t index, sql::Row* row);
 
    private:
-    // Returns the bytes from a serialized row to the end of its page.
+    // Drops what was read before the store was cleared.
+    void FollowGeneration();
+    // Returns the bytes from the index-th serialized row to the end of its page.
     sql::SqlResult<ByteView> Find(size_t index);
 
-    // Indexes count the serialized rows.
     const RowStore* store_;
     uint64_t generation_ = 0;
     Bytes page_;
-    size_t first_ = 0, end_ = 0;  // the rows of page_
+    size_t first_ = 0, end_ = 0;  // the rows of page_, among the serialized ones
     sql::Row row_;
     size_t row_index_ = SIZE_MAX;
   };
@@ -65,9 +67,6 @@ class RowStore {
     uint64_t end = 0;     // offset
   };
 
-  // Counts the row's memory and returns true if the row stays in memory.
-  bool Keeps(std::span<const sql::Datum> row);
-  sql::SqlStatus Spill(std::span<const sql::Datum> row);
   sql::SqlStatus WriteLastPage();
 
   const size_t memory_max_;

@@ -45,6 +45,33 @@ TEST(RowStore, AReaderForgetsItsPageWhenTheStoreIsCleared) {
   }
 }
 
+TEST(RowStore, KeepsRowsThatAreLargerThanAPageAmongSmallOnes) {
+  spill::Workspace workspace({.directory = ::testing::TempDir()});
+  RowStore store(0, {&workspace});
+  const auto text = [](size_t i) { return std::string(i % 7 == 3 ? 200'000 + i : i, 'x'); };
+  for (size_t i = 0; i < 100; ++i) {
+    ASSERT_TRUE(store.Append({sql::Datum::String(text(i))}).ok());
+  }
+  RowStore::Reader reader(&store);
+  sql::Row row;
+  for (size_t i = 0; i < 100; ++i) {
+    ASSERT_TRUE(reader.Get(i * 37 % 100, &row).ok());
+    EXPECT_EQ(row.at(0).string_value(), text(i * 37 % 100));
+  }
+}
+
+TEST(RowStore, StaysReadableAfterAWriteHasFailed) {
+  spill::Workspace workspace({.directory = ::testing::TempDir()});
+  const auto quota = std::make_shared<spill::DiskQuota>(spill::DiskQuota{.limit = 50'000});
+  RowStore store(0, {&workspace, quota});
+  while (store.Append(NumberedRow(store.size())).ok()) ASSERT_LT(store.size(), 10'000u);
+  EXPECT_EQ(store.Append(NumberedRow(store.size())).sqlstate(), "53400");
+  quota->limit = UINT64_MAX;
+  while (store.size() < 10'000) ASSERT_TRUE(store.Append(NumberedRow(store.size())).ok());
+  RowStore::Reader reader(&store);
+  for (size_t i = 0; i < store.size(); ++i) ExpectNumberedRow(&reader, i, i);
+}
+
 TEST(RowStore, ReportsAMissingDirectory) {
   spill::Workspace workspace({.directory = ::testing::TempDir() + "/no/such/directory"});
   RowStore store(0, {&workspace});

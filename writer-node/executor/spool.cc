@@ -6,8 +6,7 @@ namespace borealis::executor {
 
 SqlResult<bool> RowQueue::Next(Row* row) {
   if (position_ == rows_.size()) return false;
-  SQL_ASSIGN_OR_RETURN(const Row* found, reader_.At(position_++));
-  *row = *found;
+  SQL_RETURN_IF_ERROR(reader_.Get(position_++, row));
   return true;
 }
 
@@ -31,8 +30,7 @@ SqlResult<bool> LazyRows::Has(size_t index) {
 SqlResult<bool> LazyRows::Get(size_t index, RowStore::Reader* reader, Row* row) {
   SQL_ASSIGN_OR_RETURN(const bool has, Has(index));
   if (!has) return false;
-  SQL_ASSIGN_OR_RETURN(const Row* found, reader->At(index));
-  *row = *found;
+  SQL_RETURN_IF_ERROR(reader->Get(index, row));
   return true;
 }
 

@@ -1,7 +1,6 @@
 // Rows that an operator keeps, counted against the statement's memory. Internal to the executor.
 #pragma once
 
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -35,11 +34,8 @@ class Spool {
 
   SqlStatus Append(Row row) {
     SQL_RETURN_IF_ERROR(store_.Append(std::move(row)));
-    return ChargeGrowth();
-  }
-  SqlStatus AppendCopy(std::span<const Datum> row) {
-    SQL_RETURN_IF_ERROR(store_.AppendCopy(row));
-    return ChargeGrowth();
+    const size_t bytes = store_.memory_bytes();
+    return bytes > memory_.bytes() ? memory_.Charge(bytes - memory_.bytes()) : SqlStatus();
   }
   void Clear() {
     store_.Clear();
@@ -52,11 +48,6 @@ class Spool {
   RowStore::Reader NewReader() const { return RowStore::Reader(&store_); }
 
  private:
-  SqlStatus ChargeGrowth() {
-    const size_t bytes = store_.memory_bytes();
-    return bytes > memory_.bytes() ? memory_.Charge(bytes - memory_.bytes()) : SqlStatus();
-  }
-
   RowStore store_;
   MemoryAccount memory_;
 };
