@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "writer-node/planner/select.h"
+#include "writer-node/planner/selectivity.h"
 
 namespace borealis::planner {
 namespace {
@@ -107,7 +108,7 @@ Rel PlanAggregate(Planner& planner, const binder::Query& query, Rel input) {
     out.ids.push_back(call.id);
   }
   node->plain = query.group_by.empty();
-  node->rows = node->plain ? 1 : std::max(1.0, input.node->rows * 0.1);
+  node->rows = GroupCount(planner, query, input.node->rows);
   node->cost = input.node->cost + input.node->rows;
   node->child = std::move(input.node);
   out.node = std::move(node);

@@ -66,7 +66,7 @@ Estimate EstimateSelect(Planner& planner, const binder::Query& query) {
   for (const binder::FromPtr& from : query.from) product.Add(*from);
   if (query.where != nullptr) product.AddCondition(*query.where);
   Estimate out = EstimateProduct(planner, product);
-  if (query.aggregated) out.rows = query.group_by.empty() ? 1 : std::max(1.0, out.rows * 0.1);
+  if (query.aggregated) out.rows = GroupCount(planner, query, out.rows);
   if (!query.set_columns.empty()) out.rows *= kFunctionRows;
   return out;
 }

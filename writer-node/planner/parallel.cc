@@ -14,6 +14,7 @@ namespace {
 constexpr double kParallelStartCost = 40000;
 constexpr double kParallelReadCost = 0.25;
 constexpr double kReturnedRowCost = 0.25, kReturnedWidthCost = 0.75;
+constexpr double kFewGroups = 1000;
 
 bool NeedsColumn(const TableAccess& access, size_t position) {
   return access.needed.empty() || (position < access.needed.size() && access.needed[position]);
@@ -73,7 +74,9 @@ struct Use {
 };
 
 void ChooseParallel(const PlanNode& node, const PlanNode* parent, Use use, TableAccess* scan) {
-  const bool grouped = parent != nullptr && parent->kind == NodeKind::kAggregate;
+  // Merging a group costs the writer more than adding a row does.
+  const bool grouped = parent != nullptr && parent->kind == NodeKind::kAggregate &&
+                       (parent->rows < kFewGroups || parent->rows < node.rows / 2);
   scan->partial_aggregation =
       grouped && MakeFragment(*scan, static_cast<const Aggregate*>(parent), {}).has_value();
   scan->parallel = ParallelScan::kPossible;

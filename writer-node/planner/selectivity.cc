@@ -127,6 +127,13 @@ class ShareEstimator {
     return std::max(1.0, column != nullptr ? column->distinct : 1 / kEqualShare);
   }
 
+  // Returns the number of groups by a column, if the table's statistics tell.
+  std::optional<double> Groups(const sql::Expr& key) {
+    const int position = PositionOf(key);
+    if (ColumnAt(position) == nullptr) return std::nullopt;
+    return Distinct(position);
+  }
+
  private:
   const catalog::ColumnDescriptor& Descriptor(int position) const {
     return from_.table->columns[static_cast<size_t>(position)];
@@ -227,6 +234,22 @@ class ShareEstimator {
   std::map<int, std::optional<catalog::ColumnStatistics>> columns_;  // by position
 };
 
+std::optional<double> GroupsByColumn(Planner& planner, const binder::Query& query,
+                                     const sql::Expr& key) {
+  std::vector<const binder::From*> items;
+  items.reserve(query.from.size());
+  for (const binder::FromPtr& from : query.from) items.push_back(from.get());
+  for (size_t i = 0; i < items.size(); ++i) {
+    const binder::From& item = *items[i];
+    if (item.kind == binder::FromKind::kJoin) {
+      items.insert(items.end(), {item.left.get(), item.right.get()});
+    } else if (item.kind == binder::FromKind::kTable) {
+      if (const auto groups = ShareEstimator(planner, item).Groups(key)) return groups;
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 double Planner::RowCount(const catalog::TableDescriptor& table) {
@@ -258,6 +281,19 @@ double Selectivity(Planner& planner, const binder::From& from, const sql::Expr& 
 
 double DistinctValues(Planner& planner, const binder::From& from, int position) {
   return std::min(ShareEstimator(planner, from).Distinct(position), planner.RowCount(*from.table));
+}
+
+// Keys count as independent.
+double GroupCount(Planner& planner, const binder::Query& query, double rows) {
+  constexpr double kUnknownGroupShare = 0.1;
+  double groups = 1;
+  for (const binder::GroupKey& key : query.group_by) {
+    if (key.dependent) continue;
+    const std::optional<double> known = GroupsByColumn(planner, query, *key.expr);
+    if (!known) return std::max({1.0, groups, rows * kUnknownGroupShare});
+    groups = std::min(groups * *known, rows);
+  }
+  return std::max(1.0, groups);
 }
 
 }  // namespace borealis::planner

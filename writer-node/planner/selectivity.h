@@ -17,4 +17,7 @@ double Selectivity(Planner& planner, const binder::From& from, const sql::Expr& 
 // Returns the expected number of distinct values in a column of the table; at least 1.
 double DistinctValues(Planner& planner, const binder::From& from, int position);
 
+// Returns the expected number of groups that an aggregated query makes of so many rows; at least 1.
+double GroupCount(Planner& planner, const binder::Query& query, double rows);
+
 }  // namespace borealis::planner
