@@ -46,7 +46,8 @@ constexpr size_t BytesOfClass(size_t size_class) {
 }
 
 constexpr size_t kLargestBlockBytes = BytesOfClass(kClasses - 1);
-static_assert(kSmallClasses * kSmallClassBytesMax + (kClasses - kSmallClasses) * kClassBytesMax <= kCachedBytesMax);
+static_assert(kSmallClasses * kSmallClassBytesMax + (kClasses - kSmallClasses) * kClassBytesMax <=
+              kCachedBytesMax);
 
 // glibc's smallest block is of class 1.
 constexpr size_t ClassOfRequest(size_t bytes) {
@@ -74,7 +75,8 @@ struct ThreadCache {
 struct OpenCache {
   OpenCache() {
     for (size_t c = 1; c < kClasses; ++c) {
-      cache.lists[c].room = (c < kSmallClasses ? kSmallClassBytesMax : kClassBytesMax) / BytesOfClass(c);
+      cache.lists[c].room =
+          (c < kSmallClasses ? kSmallClassBytesMax : kClassBytesMax) / BytesOfClass(c);
     }
   }
   ~OpenCache() {

@@ -46,7 +46,8 @@ class RowDecoder {
   // Does that for up to kRowsTogether rows, and faster. rows[i] goes to out + i * width. The
   // `later` rows, which the next call will decode, are brought into the cache meanwhile.
   static constexpr size_t kRowsTogether = 32;
-  Status BorrowRows(std::span<const ByteView> rows, std::span<const ByteView> later, Datum* out, size_t width) const;
+  Status BorrowRows(std::span<const ByteView> rows, std::span<const ByteView> later, Datum* out,
+                    size_t width) const;
   size_t wanted() const { return by_id_.size(); }
 
  private:

@@ -76,7 +76,8 @@ inline bool SkipRowHeader(UnreadColumns* row, uint64_t version_min) {
 
 }  // namespace
 
-Status RowDecoder::BorrowRows(std::span<const ByteView> rows, std::span<const ByteView> later, Datum* out, size_t width) const {
+Status RowDecoder::BorrowRows(std::span<const ByteView> rows, std::span<const ByteView> later,
+                              Datum* out, size_t width) const {
   constexpr uint64_t kLongHead = 0x80, kNoHead = 0x100;
   constexpr size_t kSecondPrefetchOffset = 32;
   static_assert(kRowsTogether <= 32);

@@ -52,7 +52,7 @@ class SplitRows {
   Bytes unwritten_;        // full pages, which are written together
   size_t held_bytes_ = 0;  // in that and in the last pages
   size_t taken_part_ = kParts;
-  Bytes page_;             // the one that rows are taken from
+  Bytes page_;  // the one that rows are taken from
   ByteReader unread_{ByteView()};
 };
 
