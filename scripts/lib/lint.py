@@ -136,9 +136,17 @@ def tidy(build: pathlib.Path, linted: list[str], batch: list[str]) -> list[str]:
     return [line for text in problems for line in text.splitlines() if "error" in line] or problems
 
 
+def generate_headers(build: pathlib.Path) -> list[str]:
+    """Runs protoc, because sources include its headers and a clean clone is linted unbuilt."""
+    headers = [f"generated/proto/{proto.stem}.pb.h" for proto in ROOT.glob("proto/*.proto")]
+    return output_of_failure("cmake", "--build", build, "--target", *headers)
+
+
 def lint_cpp(files: list[str]) -> list[str]:
     builds = [ROOT / "build/dev", *sorted((ROOT / "build").glob("*"))]
     build = next(folder for folder in builds if (folder / "compile_commands.json").exists())
+    if problems := generate_headers(build):
+        return problems
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = pool.map(functools.partial(tidy, build, files), tidy_batches(files))
         return list(dict.fromkeys(problem for problems in results for problem in problems))
