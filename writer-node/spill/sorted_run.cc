@@ -130,10 +130,16 @@ bool SortedRun::MayContain(ByteView key, uint64_t hash) const {
 
 Result<const SortedRun::Record*> SortedRun::Find(ByteView key, uint64_t hash) const {
   const Record* const none = nullptr;
-  if (!MayContain(key, hash)) return none;
-  ASSIGN_OR_RETURN(const BlockPtr block, Load(BlockOf(key)));
-  const size_t at = LowerBound(*block, key);
-  return at < block->records.size() && block->records[at].key == key ? &block->records[at] : none;
+  // Searches in key order stay in one block for long. That spares them the filter and the index,
+  // which outgrow the processor's caches with the run.
+  if (cached_ == nullptr || key < cached_->records.front().key ||
+      key > cached_->records.back().key) {
+    if (!MayContain(key, hash)) return none;
+    RETURN_IF_ERROR(Load(BlockOf(key)).status());
+  }
+  const std::vector<Record>& records = cached_->records;
+  const size_t at = LowerBound(*cached_, key);
+  return at < records.size() && records[at].key == key ? &records[at] : none;
 }
 
 Result<ByteView> SortedRun::ValueOf(const Record& record, Bytes* buffer) const {

@@ -41,6 +41,9 @@ class SortedRun {
 
   size_t keys() const { return keys_; }
   int level() const { return level_; }
+  // Both require keys() > 0.
+  ByteView first_key() const { return FirstKey(index_.front()); }
+  ByteView last_key() const { return last_key_; }
   // Returns whether the run's keys reach into [start, end). An empty `end` is no bound.
   bool Overlaps(ByteView start, ByteView end) const;
 

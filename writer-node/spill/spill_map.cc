@@ -29,14 +29,37 @@ Result<std::optional<ByteView>> SpillMap::Find(ByteView key) const {
   if (runs_.empty() || key > last_in_runs_) return none;
   searched_ = true;
   const uint64_t hash = Hash64(key);
-  for (auto run = runs_.rbegin(); run != runs_.rend(); ++run) {
-    ASSIGN_OR_RETURN(const SortedRun::Record* record, (*run)->Find(key, hash));
+  for (const SortedRun* run : CandidatesFor(key)) {
+    ASSIGN_OR_RETURN(const SortedRun::Record* record, run->Find(key, hash));
     if (record == nullptr) continue;
     if (record->erased) break;
-    ASSIGN_OR_RETURN(const ByteView value, (*run)->ValueOf(*record, &long_value_));
+    ASSIGN_OR_RETURN(const ByteView value, run->ValueOf(*record, &long_value_));
     return std::optional(value);
   }
   return none;
+}
+
+const std::vector<const SortedRun*>& SpillMap::CandidatesFor(ByteView key) const {
+  auto& [above, below, runs] = candidates_;
+  if (above < key && key < below) return runs;
+  above = {};
+  below = last_in_runs_;
+  runs.clear();
+  for (auto run = runs_.rbegin(); run != runs_.rend(); ++run) {
+    if ((*run)->keys() == 0) continue;
+    const ByteView first = (*run)->first_key();
+    const ByteView last = (*run)->last_key();
+    if (key < first) {
+      below = std::min(below, first);
+    } else if (key > last) {
+      above = std::max(above, last);
+    } else {
+      above = std::max(above, first);
+      below = std::min(below, last);
+      runs.push_back(run->get());
+    }
+  }
+  return runs;
 }
 
 void SpillMap::Put(ByteView key, ByteView head, ByteView tail) {
@@ -69,6 +92,7 @@ Status SpillMap::Flush() {
   }
   RETURN_IF_ERROR(run->Finish());
   runs_.push_back(std::move(run));
+  candidates_ = {};
   if (!memtable_.empty()) {
     const ByteView last = memtable_.At(memtable_.Before(memtable_.end())).key();
     if (last > last_in_runs_) last_in_runs_ = last;
@@ -96,12 +120,14 @@ Status SpillMap::MergeFrom(size_t first_run) {
   RETURN_IF_ERROR(merged->Finish());
   runs_.resize(first_run);
   runs_.push_back(std::move(merged));
+  candidates_ = {};
   return Status::Ok();
 }
 
 void SpillMap::Clear() {
   memtable_ = {};
   runs_.clear();
+  candidates_ = {};
   last_in_runs_.clear();
   Bytes().swap(long_value_);
 }

@@ -76,6 +76,16 @@ class SpillMap {
   };
 
  private:
+  // The runs whose ranges contain a key, newest first. No run begins or ends strictly between
+  // `above` and `below`, so the list holds for all keys there. A change of the runs resets it.
+  struct Candidates {
+    ByteView above;
+    ByteView below;
+    std::vector<const SortedRun*> runs;
+  };
+
+  // Requires key <= last_in_runs_. Takes constant time for keys that come in order.
+  const std::vector<const SortedRun*>& CandidatesFor(ByteView key) const;
   Status Flush();
   Status MergeFrom(size_t first_run);
 
@@ -85,6 +95,7 @@ class SpillMap {
   std::vector<std::unique_ptr<SortedRun>> runs_;  // oldest first
   Bytes last_in_runs_;                            // no run has a greater key
   mutable bool searched_ = false;                 // the runs, since the last Flush()
+  mutable Candidates candidates_;
   mutable Bytes long_value_;
 };
 

@@ -81,6 +81,31 @@ TEST(SpillMapTest, ManyKeysInMemoryAgreeWithAMap) {
   EXPECT_EQ(Walk(map, "21", "22", true), Entries(model.lower_bound("21"), model.lower_bound("22")));
 }
 
+// Passes in key order leave runs with narrow ranges that overlap in part, as an UPDATE does.
+TEST(SpillMapTest, SearchesInKeyOrderFindTheNewestValue) {
+  Workspace workspace({.directory = ::testing::TempDir()});
+  SpillMap map({&workspace}, 8192);
+  std::map<Bytes, Bytes> model;
+  const auto find = [&](int n) {
+    const auto expected = model.find(std::to_string(n));
+    return *map.Find(std::to_string(n)) ==
+           (expected == model.end() ? std::nullopt : std::optional<ByteView>(expected->second));
+  };
+  for (const int stride : {2, 3, -7, 1, -1}) {
+    for (int n = stride > 0 ? 10000 : 13999; n >= 10000 && n < 14000; n += stride) {
+      ASSERT_TRUE(find(n)) << n << " before the change, stride " << stride;
+      const Bytes key = std::to_string(n);
+      model[key] = Bytes(60, 'v') + std::to_string(stride);
+      map.Put(key, model[key]);
+      ASSERT_TRUE(map.Spill().ok());
+      ASSERT_TRUE(find(n - stride)) << n - stride << " after the change, stride " << stride;
+    }
+    ASSERT_GT(map.runs(), 1u);
+    for (int n = 10000; n < 14000; ++n) ASSERT_TRUE(find(n)) << n << ", stride " << stride;
+    for (int n = 13999; n >= 10000; --n) ASSERT_TRUE(find(n)) << n << ", stride " << stride;
+  }
+}
+
 TEST(SpillMapTest, MergesRunsOnlyForSearches) {
   Workspace workspace({.directory = ::testing::TempDir()});
   SpillMap map({&workspace}, 1);
