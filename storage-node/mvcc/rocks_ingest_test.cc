@@ -78,6 +78,16 @@ TEST_F(IngestTest, IsDurableTogetherWithAllThatCameBefore) {
   EXPECT_EQ(store_->VerdictsBetween(LogIndex(1), LogIndex(9))->size(), 2u);
 }
 
+TEST_F(IngestTest, BesideManyCommitsOnlyAMuchLargerBatchIsIngested) {
+  Add("a", Bytes(2 * kLong, 'a'), 1);
+  Apply(20);
+  EXPECT_EQ(store_->stats().ingested_bytes, 0u);
+  Add("b", Bytes(3 * kLong, 'b'), 21);
+  Apply(40);
+  EXPECT_GT(store_->stats().ingested_bytes, 3 * kLong);
+  EXPECT_EQ(Get("a", 40).size() + Get("b", 40).size(), 5 * kLong);
+}
+
 // A load that is tried again after it was aborted writes the same keys under the same stamp.
 TEST_F(IngestTest, TheLastRowWithAKeyAndStampCounts) {
   Add("across", Bytes(kLong, '1'), 1, /*record=*/1);

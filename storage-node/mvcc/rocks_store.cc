@@ -88,7 +88,8 @@ rocksdb::Options RocksStore::DbOptions(const Options& options) {
   // needs it an opening.
   db.max_open_files = static_cast<int>(std::min<uint64_t>(65536, env::OpenFilesMax() / 2));
   db.max_file_opening_threads = 1;  // with a bound on open files few are opened in advance
-  db.bytes_per_sync = 1 << 20;
+  db.rate_limiter = pacer_;
+  db.bytes_per_sync = db.writable_file_max_buffer_size = kWritePieceBytes;
   db.write_buffer_size = options.write_buffer_bytes;
   db.max_write_buffer_number = 4;
   // Store's promise: destruction loses what was not flushed, as the death of the process does.
@@ -237,6 +238,7 @@ Status RocksStore::Flush() {
 }
 
 Status RocksStore::Compact() {
+  const WritePacer::Hurry hurry(pacer_.get());
   RETURN_IF_ERROR(Flush());
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;

@@ -18,6 +18,7 @@
 #include "storage-node/mvcc/rocks_garbage.h"
 #include "storage-node/mvcc/rocks_ingest_env.h"
 #include "storage-node/mvcc/rocks_log.h"
+#include "storage-node/mvcc/rocks_write_pacer.h"
 #include "storage-node/mvcc/state_format.h"
 
 namespace borealis::mvcc::rocks {
@@ -52,6 +53,7 @@ class RocksStore final : public Store {
   explicit RocksStore(rocksdb::Env* env) : env_(env) {}
   ~RocksStore() override {
     if (db_ == nullptr) return;
+    const WritePacer::Hurry hurry(pacer_.get());
     // What compactions ask has to outlive them.
     rocksdb::CancelAllBackgroundWork(db_.get(), /*wait=*/true);
     opened_ = nullptr;
@@ -103,6 +105,8 @@ class RocksStore final : public Store {
   Status Ingest(const ApplyBatch& batch, std::span<const Mutation* const> sorted);
   // Returns false while compactions are behind.
   bool MayIngest() const;
+  // Empty while the store is being opened.
+  Backlog CurrentBacklog() const;
   Status RemoveIngestFiles();
   Result<std::optional<Bytes>> GetAt(rocksdb::Iterator* it, ByteView key, Version version) const;
   Status ScanForward(const ScanRequest& request, rocksdb::Iterator* it, DeadRun* dead,
@@ -160,6 +164,8 @@ class RocksStore final : public Store {
       [this] { return FlushedHorizon(); }, &records_, &deletes_);
   std::atomic<rocksdb::DB*> opened_{nullptr};  // db_, once it may be asked
   std::atomic<bool> stopped_{false};           // by an error in the background: no more writes
+  const std::shared_ptr<WritePacer> pacer_ =
+      std::make_shared<WritePacer>([this] { return CurrentBacklog(); });
   std::shared_ptr<rocksdb::Cache> cache_;
   std::shared_ptr<RocksLog> log_;  // none over an Env that is not the machine's
   std::unique_ptr<rocksdb::DB> db_;

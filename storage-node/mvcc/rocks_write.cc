@@ -25,6 +25,10 @@ constexpr size_t kOwnFileBytesMin = 1u << 20;
 // RocksDB does not slow ingestion down when compactions fall behind, but it does slow the
 // memtables, from 20 files on.
 constexpr uint64_t kIngestLevel0FilesMax = 12;
+// An ingestion syncs about ten files and flushes half-empty memtables, which delays the log's
+// syncs. Beside other commits that pays only for a batch that is nearly as large as one can be.
+constexpr uint64_t kFewCommits = 8;
+constexpr size_t kIngestFactorBesideCommits = 3;
 
 size_t StoredBytes(const Mutation& m) {
   return m.key.size() + kStampBytes + m.value.size();
@@ -151,6 +155,12 @@ rocksdb::IngestExternalFileArg IngestInto(rocksdb::ColumnFamilyHandle* family) {
   return arg;
 }
 
+uint64_t Level0Files(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
+  std::string files;
+  const std::string property = rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0";
+  return db->GetProperty(family, property, &files) ? std::stoull(files) : 0;
+}
+
 }  // namespace
 
 Status RocksStore::Apply(const ApplyBatch& batch) {
@@ -161,7 +171,10 @@ Status RocksStore::Apply(const ApplyBatch& batch) {
     bytes += StoredBytes(m);
   }
   const std::vector<const Mutation*> sorted = SortRows(batch.mutations);
-  const bool ingest = bytes >= options_.ingest_bytes_min && !sorted.empty() && MayIngest();
+  const bool few_commits = batch.applied_version <= applied().version.Plus(kFewCommits);
+  const bool large =
+      bytes / (few_commits ? 1 : kIngestFactorBesideCommits) >= options_.ingest_bytes_min;
+  const bool ingest = large && !sorted.empty() && MayIngest();
   RETURN_IF_ERROR(ingest ? Ingest(batch, sorted) : WriteToMemtables(batch, sorted));
   if (ingest) ingested_bytes_ += bytes;
   // Before the version that they commit at can be read.
@@ -189,16 +202,25 @@ Status RocksStore::WriteToMemtables(const ApplyBatch& batch,
   return Map(db_->Write(options, &writes), "write store");
 }
 
+Backlog RocksStore::CurrentBacklog() const {
+  rocksdb::DB* const db = opened_;
+  if (db == nullptr) return {};
+  Backlog backlog{.level0_files = Level0Files(db, rows_)};
+  (void)db->GetIntProperty(rows_, rocksdb::DB::Properties::kNumImmutableMemTable,
+                           &backlog.full_memtables);
+  (void)db->GetIntProperty(rows_, rocksdb::DB::Properties::kEstimatePendingCompactionBytes,
+                           &backlog.compaction_bytes);
+  // One thread compacts all families, so a slow compaction of rows holds up the others too.
+  for (rocksdb::ColumnFamilyHandle* family : {meta_, verdicts_}) {
+    backlog.level0_files = std::max(backlog.level0_files, Level0Files(db, family));
+  }
+  return backlog;
+}
+
 bool RocksStore::MayIngest() const {
   uint64_t delayed = 0;
   (void)db_->GetIntProperty(rocksdb::DB::Properties::kActualDelayedWriteRate, &delayed);
-  const auto has_room = [this](rocksdb::ColumnFamilyHandle* family) {
-    std::string files;
-    return db_->GetProperty(family, rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0",
-                            &files) &&
-           std::stoull(files) < kIngestLevel0FilesMax;
-  };
-  return delayed == 0 && std::ranges::all_of(handles_, has_room);
+  return delayed == 0 && CurrentBacklog().level0_files < kIngestLevel0FilesMax;
 }
 
 Status RocksStore::Ingest(const ApplyBatch& batch, std::span<const Mutation* const> sorted) {
@@ -223,6 +245,7 @@ Status RocksStore::Ingest(const ApplyBatch& batch, std::span<const Mutation* con
   // Empty memtables also keep level 0 in order, which RocksDB before 7.10 does not if a memtable
   // has entries both older and newer than an ingested file.
   const std::lock_guard lock(ingest_mu_);
+  const WritePacer::Hurry hurry(pacer_.get());
   RETURN_IF_ERROR(Map(db_->Flush(rocksdb::FlushOptions(), handles_), "flush store"));
   return Map(db_->IngestExternalFiles(families), "ingest table files");
 }
