@@ -14,6 +14,7 @@ constexpr int kBatchesWithoutRangeLook = 8;
 // The ordinary way enforces the limit on a row's size, and is as quick for such rows.
 constexpr size_t kBulkValueBytesMax = 1u << 20;
 constexpr size_t kBytesPerSizeCheck = 16u << 10;
+constexpr size_t kEntriesPerYield = 32;
 
 }  // namespace
 
@@ -106,7 +107,9 @@ Status BulkInserter::Write(std::span<const Entry> entries, wire::AccessKind kind
   access.write_kind = kind;
   access.base_of(kind) = base;
   size_t unchecked_bytes = 0;
+  size_t written = 0;
   for (const Entry& entry : entries) {
+    if (++written % kEntriesPerYield == 0) env::GiveWay();
     // Locks within this writer are taken as ever. Those across writers are not needed.
     if (kind == AccessKind::kUpdate && !txn_.WaitsFor(entry.key)) {
       RETURN_IF_ERROR(txn_.Put(entry.key, entry.value, kind));
