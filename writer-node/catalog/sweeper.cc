@@ -7,10 +7,11 @@
 namespace borealis::catalog {
 namespace {
 
-using std::chrono::milliseconds;
-
-// At most 20,000 rows a second, so that statements hardly notice.
-constexpr env::Duration kBetweenRounds = milliseconds(50);
+// At most 20,000 rows a second, so that statements hardly notice. The rounds come in bursts because
+// a bulk load slows down after any other commit (txn/chunk_sender.cc), and COPY often follows
+// TRUNCATE. Evenly spaced rounds would keep it slow throughout.
+constexpr int kRoundsPerBurst = 20;
+constexpr env::Duration kBetweenBursts = std::chrono::seconds(1);
 // Up to twice as long, so that the writers spread.
 constexpr env::Duration kBetweenLooks = std::chrono::seconds(10);
 constexpr uint32_t kBytesAtOnce = 1u << 20;
@@ -28,9 +29,13 @@ Result<txn::ScanPage> FirstRows(txn::Txn* txn, txn::ScanSpec spec) {
 
 void Sweeper::Run() {
   while (true) {
-    const Result<Round> round = RunOnce();
-    env::Duration pause = kBetweenRounds;
-    if (!round.ok() || *round != Round::kDeleted) {
+    bool deleting = true;
+    for (int i = 0; deleting && i < kRoundsPerBurst && !env::FiberCancelled(); ++i) {
+      const Result<Round> round = RunOnce();
+      deleting = round.ok() && *round == Round::kDeleted;
+    }
+    env::Duration pause = kBetweenBursts;
+    if (!deleting) {
       pause = kBetweenLooks +
               env::Duration(static_cast<int64_t>(random_->Uniform(kBetweenLooks.count())));
     }
