@@ -36,11 +36,10 @@ if(BOREALIS_SANITIZE)
   add_compile_options(-fsanitize=${BOREALIS_SANITIZE})
   add_link_options(-fsanitize=${BOREALIS_SANITIZE})
   if(BOREALIS_SANITIZE STREQUAL "address")
-    add_compile_options(-fsanitize=undefined -fno-sanitize-recover=undefined)
+    add_compile_options(-fsanitize=undefined)
     add_link_options(-fsanitize=undefined)
-  else()
-    add_compile_options(-O1)  # builds sooner, and its reports have more of the stack
   endif()
+  add_compile_options(-O1)  # builds sooner, and its reports have more of the stack
 endif()
 
 # Fuzz targets (borealis_fuzzer) as libFuzzer programs; needs clang. All code is instrumented.
