@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <future>
 
 #include "common/env/thread.h"
 #include "common/fault/faulty_disk.h"
@@ -123,6 +124,16 @@ TEST_F(DiskFaultTest, FailsAsARealDiskWould) {
   disk_.Fail(seconds(60));
   EXPECT_EQ(file_->Write(0, "x").code(), Code::kIoError);
   EXPECT_EQ(file_->Sync().code(), Code::kIoError);
+}
+
+TEST_F(DiskFaultTest, ADeferredFailureWaitsUntilItIsReleased) {
+  std::shared_ptr<void> deferral = disk_.DeferFailures();
+  EXPECT_TRUE(file_->Write(0, "x").ok());
+  disk_.Fill(seconds(60));
+  auto write = std::async(std::launch::async, [this] { return file_->Write(0, "x"); });
+  EXPECT_EQ(write.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
+  deferral.reset();
+  EXPECT_EQ(write.get().code(), Code::kResourceExhausted);
 }
 
 TEST_F(DiskFaultTest, APowerLossKeepsOnlyWhatWasSynced) {

@@ -67,13 +67,27 @@ void FaultyDisk::Fill(env::Duration duration) {
   full_until_ = env::SystemClock().Monotonic() + duration;
 }
 
+std::shared_ptr<void> FaultyDisk::DeferFailures() {
+  ++deferrals_;
+  return {this, [](FaultyDisk* disk) {
+            --disk->deferrals_;
+            disk->deferrals_.notify_all();
+          }};
+}
+
+void FaultyDisk::BlockWhileDeferred() const {
+  for (int count = deferrals_; count > 0; count = deferrals_) deferrals_.wait(count);
+}
+
 Status FaultyDisk::CheckChange(const std::string& path) const {
   if (!InForce(failing_until_)) return Status::Ok();
+  BlockWhileDeferred();
   return {Code::kIoError, path + ": Input/output error (injected fault)"};
 }
 
 Status FaultyDisk::CheckWrite(const std::string& path) const {
   if (!InForce(full_until_)) return CheckChange(path);
+  BlockWhileDeferred();
   return ResourceExhausted(path + ": No space left on device (injected fault)");
 }
 

@@ -24,6 +24,8 @@ class FaultyDisk : public env::FileSystem {
   // Reports no free space, and makes every write fail with kResourceExhausted. Overwriting fails
   // too, as it does on a copy-on-write file system. Files can still be removed.
   void Fill(env::Duration duration);
+  // While the result exists, a call that is going to fail blocks first.
+  std::shared_ptr<void> DeferFailures();
   // Lets nothing reach the disk any more; the caller then ends the process. Writes succeed, as they
   // would into the page cache, and are dropped. Every call that would make a change durable or
   // reveal a dropped write blocks for ever. So whatever the process acknowledges without a sync is
@@ -53,6 +55,7 @@ class FaultyDisk : public env::FileSystem {
   // Returns the error of a failing disk, and for CheckWrite also that of a full one.
   Status CheckChange(const std::string& path) const;
   Status CheckWrite(const std::string& path) const;
+  void BlockWhileDeferred() const;
   void BlockIfPowerless() const;
   Result<std::unique_ptr<env::File>> Wrap(Result<std::unique_ptr<env::File>> file) const;
 
@@ -61,6 +64,7 @@ class FaultyDisk : public env::FileSystem {
   std::atomic<env::MonotonicTime> slow_until_{env::MonotonicTime()};
   std::atomic<env::MonotonicTime> failing_until_{env::MonotonicTime()};
   std::atomic<env::MonotonicTime> full_until_{env::MonotonicTime()};
+  std::atomic<int> deferrals_{0};
   std::atomic<bool> powerless_{false};
 };
 

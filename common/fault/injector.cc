@@ -66,11 +66,15 @@ Injector::~Injector() {
 }
 
 void Injector::Register(rpc::AdminServer& server) {
+  const std::string method = "/borealis.v1.Faults/Inject";
   server.Handle<Request, v1::InjectResponse>(
-      "/borealis.v1.Faults/Inject", [this](const Request& request) -> Result<v1::InjectResponse> {
+      method, [this](const Request& request) -> Result<v1::InjectResponse> {
         RETURN_IF_ERROR(Inject(request));
         return v1::InjectResponse();
       });
+  // A member exits at the first failure of its disk. Without an answer, the caller could not tell
+  // that from a member that never got the fault.
+  server.HoldUntilAnswered(method, [this] { return disk_.DeferFailures(); });
 }
 
 Status Injector::Inject(const Request& request) {

@@ -49,13 +49,14 @@ struct AdminServer::Impl : public grpc::CallbackGenericService {
   // Blocks while the server is paused.
   void WaitWhilePaused();
   Result<std::string> Run(const grpc::GenericCallbackServerContext& context,
-                          const std::string& request);
+                          const std::string& request, Hold* hold);
   // Whether the caller may call a method with that access.
   Status Authorize(const grpc::AuthContext& caller, const std::string& method, Access access) const;
 
   struct Method {
     RawHandler handler;
     Access access;
+    std::function<Hold()> acquire = {};
   };
   // Outlives the server, whose handshakes ask it for new files. Null: no TLS.
   std::shared_ptr<grpc::ServerCredentials> tls;
@@ -92,7 +93,7 @@ class AdminServer::Impl::Call : public grpc::ServerGenericBidiReactor {
     impl_->WaitWhilePaused();
     std::string request;
     if (!ReadBuffer(request_, &request)) return Fail(InvalidArgument("unreadable request message"));
-    Result<std::string> response = impl_->Run(*context_, request);
+    Result<std::string> response = impl_->Run(*context_, request, &hold_);
     if (!response.ok()) return Fail(response.status());
     grpc::Slice slice(*response);
     response_ = grpc::ByteBuffer(&slice, 1);
@@ -107,6 +108,7 @@ class AdminServer::Impl::Call : public grpc::ServerGenericBidiReactor {
   grpc::GenericCallbackServerContext* const context_;
   grpc::ByteBuffer request_;
   grpc::ByteBuffer response_;
+  Hold hold_;
 };
 
 grpc::ServerGenericBidiReactor* AdminServer::Impl::CreateReactor(
@@ -124,7 +126,7 @@ void AdminServer::Impl::WaitWhilePaused() {
 }
 
 Result<std::string> AdminServer::Impl::Run(const grpc::GenericCallbackServerContext& context,
-                                           const std::string& request) {
+                                           const std::string& request, Hold* hold) {
   const auto it = handlers.find(context.method());
   // Who may not act learns nothing, not even which methods there are.
   if (credentials != nullptr) {
@@ -136,6 +138,7 @@ Result<std::string> AdminServer::Impl::Run(const grpc::GenericCallbackServerCont
     }
   }
   if (it == handlers.end()) return Unsupported("unknown method " + context.method());
+  if (it->second.acquire) *hold = it->second.acquire();
   return it->second.handler(request);
 }
 
@@ -165,6 +168,11 @@ AdminServer::~AdminServer() {
 void AdminServer::HandleRaw(const std::string& method, RawHandler handler, Access access) {
   BOREALIS_CHECK(impl_->server == nullptr && !impl_->handlers.contains(method));
   impl_->handlers[method] = {std::move(handler), access};
+}
+
+void AdminServer::HoldUntilAnswered(const std::string& method, std::function<Hold()> acquire) {
+  BOREALIS_CHECK(impl_->server == nullptr);
+  impl_->handlers.at(method).acquire = std::move(acquire);
 }
 
 void AdminServer::UseTls(std::shared_ptr<const tls::Credentials> credentials,

@@ -43,6 +43,10 @@ class AdminServer {
   }
   using RawHandler = std::function<Result<std::string>(const std::string&)>;
   void HandleRaw(const std::string& method, RawHandler handler, Access access = Access::kActs);
+  // Before Start(), for a method that has a handler. Each call keeps what `acquire` returns from
+  // before its handler runs until its answer has been sent, or the call is cancelled.
+  using Hold = std::shared_ptr<void>;
+  void HoldUntilAnswered(const std::string& method, std::function<Hold()> acquire);
 
   // Before Start(). Callers show a certificate of the cluster, and are refused with
   // kUnauthenticated when it is another cluster's or their role may not call the method.

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <future>
 
 #include "common/env/thread.h"
 #include "common/rpc/admin_client.h"
@@ -51,6 +52,24 @@ TEST_F(AdminTest, CallsCarryMessagesBothWays) {
   ASSERT_TRUE(response.ok()) << response.status().ToString();
   EXPECT_EQ(response->member_id(), 7u);
   EXPECT_EQ(response->role(), "leader");
+}
+
+TEST_F(AdminTest, ACallKeepsItsHoldUntilItIsAnswered) {
+  std::weak_ptr<void> hold;
+  std::promise<void> released;
+  server_.HandleRaw("/a/b", [&](const std::string&) -> Result<std::string> {
+    return std::string(hold.expired() ? "released" : "held");
+  });
+  server_.HoldUntilAnswered("/a/b", [&] {
+    AdminServer::Hold made(&released, [](std::promise<void>* promise) { promise->set_value(); });
+    hold = made;
+    return made;
+  });
+  Start();
+  const Result<std::string> answer = client_.CallRaw(target_, "/a/b", "", kTimeout);
+  EXPECT_EQ(answer.ok() ? *answer : answer.status().ToString(), "held");
+  EXPECT_EQ(released.get_future().wait_for(kTimeout), std::future_status::ready);
+  server_.Stop();
 }
 
 TEST_F(AdminTest, EveryCodeArrivesAsItWas) {
