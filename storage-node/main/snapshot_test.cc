@@ -419,15 +419,20 @@ TEST(RepairTest, ADamagedStoreIsReplacedByAPeers) {
   cluster.Kill(member, SIGTERM);
   Damage(cluster, member, ".sst");
   cluster.Start(member);
-  ASSERT_TRUE(Await(60, [&] { return CaughtUp(cluster, member, cluster.Leader()); }));
-  const Version now(StatusOf(cluster, member).applied_version());
-  const auto client = cluster.Client(member);
-  ASSERT_NE(client, nullptr);
-  Status read;
-  for (uint64_t key = 0; key < kKeys && read.ok(); ++key) {
-    read = client->Get(Key(std::to_string(key)), now).status();
+  // A compaction may find the damage, and stop the member, before any read does.
+  const int leader = cluster.Leader();
+  const auto stopped = [&] {
+    return cluster.LogOf(member).find("stopping at once") != std::string::npos;
+  };
+  ASSERT_TRUE(Await(60, [&] { return stopped() || CaughtUp(cluster, member, leader); }));
+  const Version now(StatusOf(cluster, leader).applied_version());
+  if (const auto client = cluster.Client(member, 1); client != nullptr) {
+    Status read;
+    for (uint64_t key = 0; key < kKeys && read.ok(); ++key) {
+      read = client->Get(Key(std::to_string(key)), now).status();
+    }
+    EXPECT_FALSE(read.ok()) << "nothing read what was damaged";
   }
-  EXPECT_FALSE(read.ok()) << "nothing read what was damaged";
   EXPECT_EQ(cluster.WaitForExit(member), 78);
   cluster.Start(member);
   ASSERT_TRUE(Await(60, [&] { return CaughtUp(cluster, member, cluster.Leader()); }));
