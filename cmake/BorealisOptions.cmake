@@ -68,13 +68,20 @@ function(borealis_define_planted_bugs)
   endif()
 endfunction()
 
-# The simulator for long runs is optimised as a whole, by a profile of a few seeds (scripts/build).
+# Profile-guided builds of the simulator and of the servers; scripts/build trains them.
 set(BOREALIS_PROFILE "" CACHE STRING "generate, use or empty")
+set(BOREALIS_TRAINING_PRESET training CACHE STRING "the preset whose programs write the profile")
 if(BOREALIS_PROFILE)
-  set(profile -fprofile-${BOREALIS_PROFILE}=${CMAKE_SOURCE_DIR}/build/training/profile
+  set(profile -fprofile-${BOREALIS_PROFILE}=${CMAKE_SOURCE_DIR}/build/${BOREALIS_TRAINING_PRESET}/profile
               -fprofile-prefix-path=${CMAKE_BINARY_DIR} -fomit-frame-pointer)
+  # Threads race on the counters, and code that the training misses must not be optimised for size.
+  list(APPEND profile -fprofile-update=single -fprofile-correction -fprofile-partial-training)
   add_compile_options(${profile} -Wno-missing-profile)
   add_link_options(${profile})
+  if(BOREALIS_PROFILE STREQUAL use)
+    # Generated sources have another path in the training build, which GCC takes for an edit.
+    add_compile_options(-Wno-coverage-mismatch)
+  endif()
 endif()
 
 find_program(CCACHE_PROGRAM ccache)

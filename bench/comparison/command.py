@@ -50,6 +50,7 @@ def commit() -> str:
 def options_text(settings: Settings) -> str:
     text = f"--seconds {settings.seconds} --rounds {settings.rounds}"
     for option, value, default in (
+        ("preset", settings.build.name, "dev"),
         ("warm-up", settings.warm_up, 1),
         ("scale", settings.scale, DEFAULT_SCALE),
         ("percent", settings.percent, 100),
