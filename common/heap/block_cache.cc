@@ -138,10 +138,24 @@ size_t CachedBytes() {
 
 }  // namespace borealis::heap
 
-// The standard library's forms for arrays and std::nothrow call these. Its forms for over-aligned
-// types use aligned_alloc() and free(), and never meet the cache.
+// The standard library's forms for arrays call these. Its forms for over-aligned types use
+// aligned_alloc() and free(), and never meet the cache.
 void* operator new(std::size_t bytes) {
   return borealis::heap::Allocate(bytes);
+}
+
+// A preloaded allocator has its own version of this form. Its blocks may be smaller than their
+// class, yet the sized operator delete would cache them.
+void* operator new(std::size_t bytes, const std::nothrow_t&) noexcept {
+  try {
+    return borealis::heap::Allocate(bytes);
+  } catch (const std::bad_alloc&) {
+    return nullptr;
+  }
+}
+
+void operator delete(void* block, const std::nothrow_t&) noexcept {
+  ::operator delete(block);
 }
 
 void operator delete(void* block) noexcept {
