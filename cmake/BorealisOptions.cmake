@@ -81,6 +81,7 @@ if(BOREALIS_PROFILE)
   if(BOREALIS_PROFILE STREQUAL use)
     # Generated sources have another path in the training build, which GCC takes for an edit.
     add_compile_options(-Wno-coverage-mismatch)
+    add_link_options(-Wno-stringop-overflow)  # the false reports named above recur at link time
   endif()
 endif()
 
