@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <cstring>
 #include <new>
 #include <utility>
 
@@ -54,6 +55,15 @@ constexpr size_t ClassOfRequest(size_t bytes) {
   return std::max<size_t>((bytes + 7) / 16, 1);
 }
 
+// Overwrites a freed block in test builds, so that a later use reads garbage instead of the old
+// value. Only its start is written: the rest of a large block may never have become resident.
+inline void Poison([[maybe_unused]] void* block, [[maybe_unused]] size_t bytes) {
+#ifdef _GLIBCXX_ASSERTIONS
+  std::memset(block, kPoisonByte, std::min(bytes, kPoisonedBytesMax));
+  asm volatile("" : : "r"(block) : "memory");  // The compiler would drop stores before a free().
+#endif
+}
+
 struct FreeBlock {
   FreeBlock* next;
 };
@@ -99,6 +109,9 @@ struct OpenCache {
 }
 
 [[gnu::noinline]] void FreeToHeap(void* block) {
+#ifdef _GLIBCXX_ASSERTIONS
+  Poison(block, malloc_usable_size(block));
+#endif
   std::free(block);
   if (std::exchange(cache.was_opened, true)) return;
   thread_local const OpenCache open;
@@ -117,6 +130,7 @@ inline void Free(void* block, size_t size_class) {
   if (size_class >= kClasses || cache.lists[size_class].room == 0) return FreeToHeap(block);
   FreeList& list = cache.lists[size_class];
   --list.room;
+  Poison(block, BytesOfClass(size_class));
   list.first = new (block) FreeBlock{list.first};
 }
 

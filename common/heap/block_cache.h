@@ -8,6 +8,8 @@
 // block counts as in use. A thread's cache is bounded, and is emptied when the thread ends. A block
 // may be freed by another thread than the one that allocated it. Builds with a sanitizer have no
 // cache.
+//
+// Test builds, which define _GLIBCXX_ASSERTIONS, overwrite each block when it is deleted.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +17,9 @@
 namespace borealis::heap {
 
 inline constexpr size_t kCachedBytesMax = 2100 << 10;  // of one thread
+// A pointer made of these bytes is not a valid address.
+inline constexpr unsigned char kPoisonByte = 0xDB;
+inline constexpr size_t kPoisonedBytesMax = 16 << 10;  // of one block
 
 // Returns whether this build has the cache.
 bool CachesBlocks();

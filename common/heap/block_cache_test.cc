@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
+#include <cstring>
+#include <new>
 #include <string>
 #include <vector>
 
@@ -36,6 +39,29 @@ TEST(BlockCache, KeepsABoundedAmountAndUsesItAgain) {
   const std::string taken(1000, 'x');
   EXPECT_LE(CachedBytes() + taken.size(), full + 100);
 }
+
+#ifdef _GLIBCXX_ASSERTIONS
+// The cache and malloc keep their links in the first bytes of a free block.
+constexpr size_t kLinkBytes = 32;
+
+// Deletes a block of `bytes`, and returns how many of its bytes after the links are then poisoned.
+size_t PoisonedBytesAfterDelete(size_t bytes, bool sized) {
+  // The volatile pointer hides the deliberate use after free from the compiler.
+  auto* volatile block = static_cast<unsigned char*>(::operator new(bytes));
+  std::memset(block, 0, bytes);
+  sized ? ::operator delete(block, bytes) : ::operator delete(block);
+  return std::count(block + kLinkBytes, block + bytes, kPoisonByte);  // NOLINT
+}
+
+TEST(BlockCache, PoisonsCachedAndLargeBlocksInTestBuilds) {
+  if (!CachesBlocks()) GTEST_SKIP() << "a sanitizer owns the heap";
+  for (const bool sized : {true, false}) {
+    for (const size_t bytes : {48, 1008, 4000}) {
+      EXPECT_EQ(PoisonedBytesAfterDelete(bytes, sized), bytes - kLinkBytes) << bytes;
+    }
+  }
+}
+#endif
 
 }  // namespace
 }  // namespace borealis::heap
