@@ -3,6 +3,6 @@
 
 namespace borealis {
 
-inline constexpr char kSoftwareVersion[] = "0.2.0";
+inline constexpr char kSoftwareVersion[] = "0.3.0";
 
 }  // namespace borealis

@@ -47,7 +47,7 @@ struct Images {
   friend bool operator==(const Images&, const Images&) = default;
 };
 
-constexpr char kOwnVersion[] = "0.2";  // of the images that the operator's flags name
+constexpr char kOwnVersion[] = "0.3";  // of the images that the operator's flags name
 // Orders releases by their first two numbers. Patch releases share all formats.
 std::pair<int, int> ReleaseOf(const std::string& version);
 

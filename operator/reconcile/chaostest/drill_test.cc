@@ -31,7 +31,7 @@ class DrillTest : public ClusterTest {
 };
 
 TEST_F(DrillTest, AnUpgradeStartsOnlyAfterItsOwnRunHasPassed) {
-  Spec({{"version", "0.2.1"}});
+  Spec({{"version", "0.3.1"}});
   Settle();
   EXPECT_THAT(Waiting(), HasSubstr("does not exist"));
   DefineDrill();
@@ -50,7 +50,7 @@ TEST_F(DrillTest, AnUpgradeStartsOnlyAfterItsOwnRunHasPassed) {
 }
 
 TEST_F(DrillTest, NoDrillRunsWithoutAnUpgrade) {
-  Spec({{"version", "0.2"}});
+  Spec({{"version", "0.3"}});
   DefineDrill();
   EXPECT_EQ(api_.Names(kube::ChaosTests()).size(), 1U);
 }

@@ -122,11 +122,11 @@ TEST_F(LifecycleTest, ANewOperatorRestartsNothingUntilARestartTakesItsImages) {
 
 TEST_F(LifecycleTest, AVersionRollsOnePodAtATimeAndCanBeTakenBack) {
   Healthy();
-  Change(R"({"version": "0.2.1"})");
+  Change(R"({"version": "0.3.1"})");
   Converge();
-  EXPECT_EQ(Images(), R"(["s:0.2.1","w:0.2.1"])");
+  EXPECT_EQ(Images(), R"(["s:0.3.1","w:0.3.1"])");
   EXPECT_FALSE(HasPod("shop-preflight"));
-  Change(R"({"version": "0.2"})");
+  Change(R"({"version": "0.3"})");
   Converge();
   EXPECT_EQ(Images(), R"(["s","w"])");
   EXPECT_EQ(fewest_pods_, 5u);
@@ -195,7 +195,7 @@ TEST_F(LifecycleTest, AClusterOfRelease01RunsOnAndUpgradesWithOneStop) {
   Converge();
   EXPECT_EQ(Images(), R"(["old"])");
   EXPECT_EQ(Get(kube::Pods(), "shop-w-1").dump().find("--initial"), std::string::npos);
-  Change(R"({"version": "0.2"})");
+  Change(R"({"version": "0.3"})");
   for (int i = 0; i < 20; ++i) {
     Tick();
     const std::string images = Images();
@@ -204,12 +204,12 @@ TEST_F(LifecycleTest, AClusterOfRelease01RunsOnAndUpgradesWithOneStop) {
   EXPECT_EQ(Images(), R"(["s:2","w:2"])");
   EXPECT_EQ(Condition("Ready"), "True");
   EXPECT_EQ(nodes_.level, 2u);
-  EXPECT_EQ(Status()["minVersion"], "0.2");
+  EXPECT_EQ(Status()["minVersion"], "0.3");
 }
 
 TEST_F(LifecycleTest, TheLevelRisesAfterTheSoakTimeAndThenThereIsNoWayBack) {
   Healthy();
-  Change(R"({"version": "0.3", "upgrade": {"soakSeconds": 600}})");
+  Change(R"({"version": "0.4", "upgrade": {"soakSeconds": 600}})");
   Converge();
   nodes_.level_max = 3;
   world_.RunFor(std::chrono::seconds(580));
@@ -219,9 +219,9 @@ TEST_F(LifecycleTest, TheLevelRisesAfterTheSoakTimeAndThenThereIsNoWayBack) {
   world_.RunFor(std::chrono::seconds(20));
   Tick();
   EXPECT_EQ(nodes_.level, 3u);
-  Change(R"({"version": "0.2"})");
+  Change(R"({"version": "0.3"})");
   Ticks(3);
-  EXPECT_EQ(Images(), R"(["s:0.3","w:0.3"])");
+  EXPECT_EQ(Images(), R"(["s:0.4","w:0.4"])");
   EXPECT_EQ(Status()["waitingFor"][0]["reason"], "VersionTooOld");
 }
 
@@ -448,8 +448,8 @@ TEST_F(LifecycleTest, ConvergesWhenTheOperatorDiesAfterEveryWrite) {
   const auto disks = reader_.List(kube::PersistentVolumeClaims(), "ns");
   ASSERT_EQ(disks.size(), 3u);
   stumble(R"({"hibernate": true})", "hibernated");
-  stumble(R"({"hibernate": false, "version": "0.2.1", "writers": {"replicas": 1}})", "ready");
-  EXPECT_EQ(Images(), R"(["s:0.2.1","w:0.2.1"])");
+  stumble(R"({"hibernate": false, "version": "0.3.1", "writers": {"replicas": 1}})", "ready");
+  EXPECT_EQ(Images(), R"(["s:0.3.1","w:0.3.1"])");
   EXPECT_EQ(reader_.List(kube::PersistentVolumeClaims(), "ns"), disks);
 }
 
