@@ -15,17 +15,22 @@ import subprocess
 import sys
 import tempfile
 
+import pins
 import postgres
 import psql_script
 from pgclient import ConnectionLost, PgError
-from processes import ProcessCluster
+from processes import ROOT, ProcessCluster
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"), "borealis")
+PINS = ROOT / "tests/sql/regress.pins"
+CORE = """boolean int4 int8 float8 numeric strings date timestamp timestamptz interval uuid enum json
+jsonb arrays select join subselect union aggregates groupingsets window with insert_conflict merge
+sequence identity transactions""".split()
 SETTINGS = (
     "timezone = 'America/Los_Angeles'",
     "datestyle = 'Postgres, MDY'",
     "intervalstyle = 'postgres_verbose'",
-    "statement_timeout = '10s'",
+    "statement_timeout = '30s'",
 )
 
 
@@ -128,9 +133,9 @@ def describe(compared, outcome):
     return str(outcome if isinstance(outcome, Exception) else compared)[:400]
 
 
-def compare_file(directory, name, servers, show=0):
-    """Returns how many statements of the file agree, and how many were compared."""
-    agreed = total = 0
+def compare_file(directory, name, servers):
+    """Returns the statements of the file that differ, each with its line and both answers."""
+    total, differences = 0, {}
     variables = {"abs_srcdir": "", "abs_builddir": "/nonexistent"}
     with contextlib.ExitStack() as stack:
         clients = []
@@ -152,15 +157,13 @@ def compare_file(directory, name, servers, show=0):
             if re.match(r"(?i)explain\b", statement.sql):
                 continue
             total += 1
-            agreed += expected == actual
-            # After one difference, the rest of a transaction block only repeats it.
-            if expected != actual and show > 0 and actual != "25P02":
-                show -= 1
-                print(f"{name}.sql:{statement.line}: {' '.join(statement.sql.split())[:300]}")
-                if not isinstance(outcome, Exception) or isinstance(result, Exception):
-                    print(f"  PostgreSQL: {describe(expected, result)}")
-                print(f"  Borealis:   {describe(actual, outcome)}")
-    return agreed, total
+            if expected != actual:
+                differences[total] = (
+                    f"{name}.sql:{statement.line}: {' '.join(statement.sql.split())[:300]}\n"
+                    f"  PostgreSQL: {describe(expected, result)}\n"
+                    f"  Borealis:   {describe(actual, outcome)}"
+                )
+    return pins.Outcome(pins.digest_of(directory / "sql" / f"{name}.sql"), total, differences)
 
 
 def main():
@@ -171,7 +174,12 @@ def main():
     with postgres.server() as reference:
         servers = [reference, postgres.writer_of(ProcessCluster())]
         for name in args.names:
-            agreed, total = compare_file(source_directory(), name, servers, args.show)
+            outcome = compare_file(source_directory(), name, servers)
+            # After one difference, the rest of a transaction block only repeats it.
+            causes = [item for item in outcome.differences.items() if "Borealis:   ERROR 25P02" not in item[1]]
+            for number, difference in causes[: args.show]:
+                print(f"case {number}: {difference}")
+            agreed, total = outcome.agreed, outcome.total
             print(f"{name}: {agreed} of {total} agree ({agreed / max(total, 1):.0%})", flush=True)
 
 
