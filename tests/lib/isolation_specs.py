@@ -2,7 +2,8 @@
 """Runs PostgreSQL's isolation specs with its own isolationtester, with the sessions on different writers.
 
 The tester knows one address, so a relay hands its connections to the writers in turn. A permutation
-agrees if its output equals that in one of the spec's expected files.
+agrees if its output equals that in one of the spec's expected files. The order of rows counts only in
+steps with ORDER BY: in a table without a primary key it depends on which writer inserted a row.
 """
 
 import argparse
@@ -17,25 +18,18 @@ import subprocess
 import threading
 from collections.abc import Iterator, Sequence
 
+import pins
 import postgres
 import regress
-from processes import ProcessCluster
+from processes import ROOT, ProcessCluster
 
 TESTER = "/usr/lib/postgresql/15/lib/pgxs/src/test/isolation/isolationtester"
-# What a spec may need, and how its text shows that.
-NEEDS = {
-    "serializable": r"\bserializable\b",
-    "partitions": r"\bpartition by\b|\binherits\b",
-    "triggers": r"\bcreate trigger\b",
-    "PL/pgSQL": r"\bplpgsql\b|\bdo \$",
-    "prepared transactions": r"\bprepare transaction\b",
-    "heap internals": r"\b(?:ctid|xmin|xmax|relfrozenxid|datfrozenxid|relhasindex|reltuples|cluster \w+)\b",
-}
-
-
-def needs_of(spec: pathlib.Path) -> list[str]:
-    text = re.sub(r"(?m)^\s*#.*", "", spec.read_text())
-    return [need for need, pattern in NEEDS.items() if re.search(pattern, text, re.IGNORECASE)]
+PINS = ROOT / "tests/locks/isolation_specs.pins"
+DATABASE = "isolation_regression"  # as the specs call the one that they run in
+PATIENCE_SECONDS = 5  # after which a statement that nothing will release is cancelled
+# The tester times its steps, but its teardown would wait for ever behind a transaction that is left open.
+LIMIT_TEARDOWN = f"setup {{ SET lock_timeout = '{PATIENCE_SECONDS}s' }}\n"
+UNEXPLAINED = "unexplained"  # the label of a new difference, until it is given its reason
 
 
 def forward(client: socket.socket, server: postgres.Server) -> None:
@@ -69,13 +63,27 @@ def permutations(output: str) -> list[str]:
     return [part.strip() for part in output.split("\nstarting permutation: ")[1:]]
 
 
-def run_spec(spec: pathlib.Path, servers: Sequence[postgres.Server], show: int = 0) -> tuple[int, int]:
-    """Returns how many permutations agree, and how many there are."""
+def with_sorted_rows(output: str) -> str:
+    """Sorts the rows of each result whose step has no ORDER BY."""
+
+    def sort(table: re.Match[str]) -> str:
+        return table[1] + "".join(sorted(table[2].splitlines(keepends=True))) + table[3]
+
+    # A step that waited has a second part, which holds its result but not its SQL.
+    parts = [(part.partition(":")[0], part) for part in re.split(r"(?m)^(?=step \S+: )", output)]
+    ordered = {step for step, part in parts if re.search(r"(?i)\border\s+by\b", part)}
+    rows = r"(?m)^(-[-+]*\n)((?:.*\n)*?)(\(\d+ rows?\))"
+    return "".join(part if step in ordered else re.sub(rows, sort, part) for step, part in parts)
+
+
+def run_tester(text: str, servers: Sequence[postgres.Server]) -> list[str]:
+    """Runs a spec in a new database, and returns the output of each permutation that has started."""
     with servers[0].database("isolation") as database, relay(servers) as address:
-        environment = dict(address.environment(database), PGISOLATIONTIMEOUT="5", PGSSLMODE="disable")
+        environment = dict(address.environment(database), PGSSLMODE="disable", PGDATESTYLE="Postgres, MDY")
+        environment["PGISOLATIONTIMEOUT"] = str(PATIENCE_SECONDS)
         done = subprocess.run(
             [TESTER, f"dbname={database}"],
-            input=spec.read_text(),
+            input=text.replace(DATABASE, database),
             env=environment,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -83,20 +91,48 @@ def run_spec(spec: pathlib.Path, servers: Sequence[postgres.Server], show: int =
             timeout=900,
             check=False,
         )
+    started = permutations(done.stdout.replace(database, DATABASE))
+    assert started, f"isolationtester has started no permutation: {done.stdout}"
+    return started
+
+
+def outputs_of(spec: pathlib.Path, names: Sequence[str], servers: Sequence[postgres.Server]) -> list[str]:
+    """Returns the output of each permutation. `names` holds the steps of each.
+
+    A permutation that differs may leave objects or an open transaction behind, or make the tester exit.
+    The remaining ones then run in a new database, so that one difference does not hide or cause others.
+    """
+    head, *listed = re.split(r"(?m)^[ \t]*permutation\b", LIMIT_TEARDOWN + spec.read_text())
+    steps, outputs = listed or names, []
+    assert len(steps) == len(names), f"{spec.name} lists {len(steps)} of {len(names)} permutations"
+    while rest := steps[len(outputs) :]:
+        started = run_tester(head + "".join(f"\npermutation {line}" for line in rest) + "\n", servers)
+        if spoiled := [index for index, output in enumerate(started) if "teardown failed" in output]:
+            del started[spoiled[0] + 1 :]
+        elif re.search(r"(?m)^setup (of session \S+ )?failed", started[-1]):
+            if len(started) == 1:  # It fails in an empty database, and so for all.
+                return outputs + [name + "\n" + started[0].partition("\n")[2] for name in names[len(outputs) :]]
+            started.pop()
+        outputs += started
+    return outputs
+
+
+def expected_files(spec: pathlib.Path) -> list[pathlib.Path]:
     folder = spec.parent.parent / "expected"
-    files = [folder / f"{spec.stem}.out", *sorted(folder.glob(f"{spec.stem}_[0-9].out"))]
-    variants = [permutations(file.read_text()) for file in files]
-    actual = permutations(done.stdout)
-    wrong = [
-        number
-        for number, expected in enumerate(zip(*variants, strict=True))
-        if number >= len(actual) or actual[number] not in expected
-    ]
-    for number in wrong[:show]:
-        got = actual[number] if number < len(actual) else done.stdout[-300:]
-        lines = difflib.unified_diff(variants[0][number].split("\n"), got.split("\n"), n=1, lineterm="")
-        print(variants[0][number].split("\n")[0], *list(lines)[2:16], sep="\n    ")
-    return len(variants[0]) - len(wrong), len(variants[0])
+    return [folder / f"{spec.stem}.out", *sorted(folder.glob(f"{spec.stem}_[0-9].out"))]
+
+
+def run_spec(spec: pathlib.Path, servers: Sequence[postgres.Server]) -> pins.Outcome:
+    """Returns the permutations that differ, each with a diff from PostgreSQL's output."""
+    files = expected_files(spec)
+    expected = list(zip(*(permutations(file.read_text()) for file in files), strict=True))
+    names = [variants[0].partition("\n")[0] for variants in expected]
+    differences = {}
+    for index, actual in enumerate(outputs_of(spec, names, servers)):
+        if with_sorted_rows(actual) not in map(with_sorted_rows, expected[index]):
+            lines = difflib.unified_diff(expected[index][0].split("\n"), actual.split("\n"), n=1, lineterm="")
+            differences[index + 1] = "\n    ".join([names[index], *list(lines)[2:]])
+    return pins.Outcome(pins.digest_of(spec, *files), len(expected), differences)
 
 
 def specs() -> list[pathlib.Path]:
@@ -115,8 +151,10 @@ def main() -> None:
     args = parser.parse_args()
     for spec in specs():
         if spec.stem in args.names:
-            agreed, total = run_spec(spec, writers(), args.show)
-            print(f"{spec.stem}: {agreed} of {total} agree", flush=True)
+            outcome = run_spec(spec, writers())
+            for number, difference in list(outcome.differences.items())[: args.show]:
+                print(f"{spec.stem}, case {number}: {difference}")
+            print(f"{spec.stem}: {outcome.agreed} of {outcome.total} agree", flush=True)
 
 
 if __name__ == "__main__":
