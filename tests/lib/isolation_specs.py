@@ -3,7 +3,7 @@
 
 The tester knows one address, so a relay hands its connections to the writers in turn. A permutation
 agrees if its output equals that in one of the spec's expected files. The order of rows counts only in
-steps with ORDER BY: in a table without a primary key it depends on which writer inserted a row.
+steps with ORDER BY.
 """
 
 import argparse
@@ -140,8 +140,15 @@ def specs() -> list[pathlib.Path]:
 
 
 def writers() -> list[postgres.Server]:
+    """Returns the writers in the order of their incarnations.
+
+    A table without a primary key is read in the order of its row ids, which begin with the incarnation of the
+    inserting writer. In any other order of writers, results would depend on which one has started first.
+    """
     cluster = ProcessCluster()
-    return [postgres.writer_of(cluster, number) for number in cluster.writers]
+    found = re.findall(r"(?m)^writer (\d+) .* incarnation=(\d+)", cluster.command("status"))
+    assert len(found) == len(cluster.writers)
+    return [postgres.writer_of(cluster, int(number)) for number, _ in sorted(found, key=lambda pair: int(pair[1]))]
 
 
 def main() -> None:
