@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstring>
+#include <memory>
 #include <new>
 #include <string>
 #include <vector>
@@ -49,7 +50,7 @@ size_t PoisonedBytesAfterDelete(size_t bytes, bool sized) {
   // The volatile pointer hides the deliberate use after free from the compiler.
   auto* volatile block = static_cast<unsigned char*>(::operator new(bytes));
   std::memset(block, 0, bytes);
-  sized ? ::operator delete(block, bytes) : ::operator delete(block);
+  sized ? std::allocator<unsigned char>().deallocate(block, bytes) : ::operator delete(block);
   return std::count(block + kLinkBytes, block + bytes, kPoisonByte);  // NOLINT
 }
 
