@@ -146,6 +146,7 @@ SqlStatus Frame::Exec(const ForRows& loop) {
     const Datum given_name = values_[static_cast<size_t>(loop.cursor->cursor)];
     SQL_ASSIGN_OR_RETURN(const std::string name, OpenCursor(*loop.cursor, /*pinned=*/true));
     SqlStatus status = LoopOverCursor(loop, name);
+    host_.UnpinCursor(name);
     SqlStatus closed = host_.CloseCursor(name);
     values_[static_cast<size_t>(loop.cursor->cursor)] = given_name;
     return status.ok() ? closed : status;

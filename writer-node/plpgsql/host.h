@@ -80,6 +80,8 @@ class Host {
                                     std::string* name) = 0;
   virtual sql::SqlStatus FetchCursor(const std::string& name, parser::FetchDirection direction,
                                      int64_t count, QueryResult* result, const RowSink& sink) = 0;
+  // Lets the cursor of a loop be closed, which fails with 24000 until then.
+  virtual void UnpinCursor(const std::string& name) = 0;
   virtual sql::SqlStatus CloseCursor(const std::string& name) = 0;
   // See sql::RoutineRunner.
   virtual sql::SqlResult<sql::Datum> CursorKey(const std::string& name, uint32_t table,

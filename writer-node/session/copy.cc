@@ -127,7 +127,7 @@ sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query
                         MakeExecContext(catalog, nullptr, false));
   const sql::SqlResult<uint64_t> rows = stmt.from ? transfer.Receive(std::move(*bound))
                                                   : transfer.Send(std::move(bound->options), Io());
-  if (transfer.broken()) closed_ = true;
+  if (transfer.broken()) output_.Close();
   if (!rows.ok()) return rows.status();
   outcome->tag = "COPY " + std::to_string(*rows);
   return {};

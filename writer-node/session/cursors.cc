@@ -1,20 +1,14 @@
 // Implements DECLARE, FETCH, MOVE and CLOSE. Cursors are portals that are named in SQL.
-#include "writer-node/session/session.h"
+#include "writer-node/session/utility.h"
 
 namespace borealis::session {
 
-sql::SqlStatus Session::RunDeclare(const parser::DeclareCursorStmt& stmt, const Portal& portal,
-                                   Outcome* outcome) {
+sql::SqlStatus RunDeclare(const UtilityCall& call, const parser::DeclareCursorStmt& stmt) {
   using Scroll = CursorPosition::Scroll;
-  outcome->tag = "DECLARE CURSOR";
-  if (!stmt.hold) SQL_RETURN_IF_ERROR(RequireBlock("DECLARE CURSOR"));
-  if (portals_.contains(stmt.name)) {
-    return {"42P03", "cursor \"" + stmt.name + "\" already exists"};
-  }
-  if (portals_.size() >= kPortalsMax) return {"53000", "too many portals"};
-  Portal cursor = InnerPortal(portal);
+  if (!stmt.hold) SQL_RETURN_IF_ERROR(call.RequireBlock("DECLARE CURSOR"));
+  Portal cursor = call.portal.Inner();
   SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan,
-                       PlanForDescribe(&cursor.query, &cursor.param_types));
+                       call.session.runner.PlanForDescribe(&cursor.query, &cursor.param_types));
   if (plan->modifying_ctes) {
     return {"0A000", "DECLARE CURSOR must not contain data-modifying statements in WITH"};
   }
@@ -24,65 +18,54 @@ sql::SqlStatus Session::RunDeclare(const parser::DeclareCursorStmt& stmt, const 
   }
   cursor.cursor = true;
   cursor.hold = stmt.hold;
-  cursor.created = StatementTimestamp();
+  cursor.created = call.session.runner.functions().StatementTimestamp();
   const bool forward = stmt.no_scroll || !plan->read_only;
   const Scroll unasked = forward ? Scroll::kNever : Scroll::kWhileSmall;
-  cursor.position = CursorPosition(stmt.scroll ? Scroll::kAlways : unasked, Spilling());
+  cursor.position =
+      CursorPosition(stmt.scroll ? Scroll::kAlways : unasked, call.session.runner.Spilling());
   if (stmt.binary) cursor.formats = {pgwire::Format::kBinary};
-  // The address that the execution borrows the parameters from must not change any more.
-  Portal& placed = portals_[stmt.name] = std::move(cursor);
-  SqlStatus status = StartPlanned(&placed, false);
+  Portals& portals = call.session.portals;
+  SQL_ASSIGN_OR_RETURN(Portal* const added, portals.Add(stmt.name, std::move(cursor)));
+  sql::SqlStatus status =
+      Portals::Run(added, [&] { return call.session.runner.StartPlanned(added, false); });
   // It outlives its transaction's snapshot, so it takes all rows now.
-  if (status.ok() && stmt.hold) status = KeepStreamingPortals(&portal);
-  if (!status.ok()) portals_.erase(stmt.name);
+  if (status.ok() && stmt.hold) status = portals.KeepStreaming();
+  if (!status.ok()) SQL_RETURN_IF_ERROR(portals.Drop(stmt.name));
   return status;
 }
 
-sql::SqlResult<Portal*> Session::FindCursor(const std::string& name) {
-  auto it = portals_.find(name);
-  if (it == portals_.end() || it->second.plan == nullptr) {
-    return SqlStatus("34000", "cursor \"" + name + "\" does not exist");
-  }
-  return &it->second;
-}
-
-sql::SqlStatus Session::RunFetch(const parser::FetchStmt& stmt, Portal* portal, Outcome* outcome) {
-  SQL_ASSIGN_OR_RETURN(Portal* const cursor, FindCursor(stmt.cursor));
+sql::SqlStatus RunFetch(const UtilityCall& call, const parser::FetchStmt& stmt) {
+  SQL_ASSIGN_OR_RETURN(Portal* const cursor, call.session.portals.FindForFetch(stmt.cursor));
   // The client's Bind says the formats; without one, those of the cursor count.
-  const std::vector<pgwire::Format>& formats = in_extended_ ? portal->formats : cursor->formats;
-  const auto source = [&](sql::Row* row) { return NextRow(cursor, row); };
+  const std::vector<pgwire::Format>& formats =
+      call.extended ? call.portal.formats : cursor->formats;
   const auto sink = [&](const sql::Row& row) {
-    return stmt.move ? SqlStatus() : SendRow(*cursor, formats, row);
+    if (stmt.move) return sql::SqlStatus();
+    return call.session.output.SendRow(*cursor, formats, row, call.session.runner.Io());
   };
-  cursor->pulling = true;
   SQL_ASSIGN_OR_RETURN(const int64_t count,
-                       cursor->position.Fetch(stmt.direction, stmt.count, source, sink));
-  cursor->pulling = false;
-  outcome->tag = (stmt.move ? "MOVE " : "FETCH ") + std::to_string(count);
+                       Portals::Fetch(cursor, stmt.direction, stmt.count, sink));
+  call.outcome.tag = (stmt.move ? "MOVE " : "FETCH ") + std::to_string(count);
   return {};
 }
 
-sql::SqlStatus Session::RunCloseCursor(const parser::CloseCursorStmt& stmt, Outcome* outcome) {
-  outcome->tag = "CLOSE CURSOR";
+sql::SqlResult<AnswerColumns> DescribeFetch(const SessionParts& session,
+                                            const parser::FetchStmt& stmt) {
+  if (stmt.move) return AnswerColumns();
+  SQL_ASSIGN_OR_RETURN(const Portal* const cursor, session.portals.FindForFetch(stmt.cursor));
+  AnswerColumns columns = cursor->plan->columns;
+  columns->resize(cursor->plan->visible);
+  return columns;
+}
+
+sql::SqlStatus RunCloseCursor(const UtilityCall& call, const parser::CloseCursorStmt& stmt) {
+  call.outcome.tag = "CLOSE CURSOR";
   if (stmt.name.empty()) {
-    outcome->tag = "CLOSE CURSOR ALL";
-    std::erase_if(portals_, [](const auto& entry) { return entry.second.cursor; });
-    return {};
+    call.outcome.tag = "CLOSE CURSOR ALL";
+    return call.session.portals.DropAll();
   }
-  SQL_RETURN_IF_ERROR(FindCursor(stmt.name).status());
-  portals_.erase(stmt.name);
-  return {};
-}
-
-std::vector<catalog::CursorRow> Session::CursorRows() const {
-  std::vector<catalog::CursorRow> rows;
-  for (const auto& [name, portal] : portals_) {
-    if (name.empty()) continue;
-    const bool binary = portal.cursor && !portal.formats.empty();
-    rows.push_back({name, std::string(std::string_view(portal.query->text)), portal.hold, binary,
-                    portal.position.scrollable(), portal.created});
-  }
-  return rows;
+  SQL_RETURN_IF_ERROR(call.session.portals.FindCursor(stmt.name).status());
+  return call.session.portals.Drop(stmt.name);
 }
 
 }  // namespace borealis::session

@@ -4,7 +4,8 @@
 
 #include "common/env/loop_lock.h"
 #include "writer-node/session/cluster_view.h"
-#include "writer-node/session/session.h"
+#include "writer-node/session/session_functions.h"
+#include "writer-node/session/utility.h"
 
 namespace borealis::session {
 namespace {
@@ -53,7 +54,7 @@ bool IsSnapshotId(std::string_view id) {
 
 }  // namespace
 
-sql::SqlResult<std::string> Session::ExportSnapshot() {
+sql::SqlResult<std::string> SessionFunctions::ExportSnapshot() {
   env::HoldLoopLock();
   txn::Txn* txn = block_.txn();
   if (txn == nullptr) return sql::FeatureNotSupported("pg_export_snapshot outside a statement");
@@ -61,44 +62,44 @@ sql::SqlResult<std::string> Session::ExportSnapshot() {
     return SqlStatus("25001", "cannot export a snapshot from a subtransaction");
   }
   SQL_ASSIGN_OR_RETURN_BASE(const Version version, txn->EnsureSnapshot());
-  return Hooks<SnapshotExports>().Add(
+  return session_.runner.Hooks<SnapshotExports>().Add(
       &manager_->cluster(),
-      {version.value(), database_oid_, block_.isolation() == txn::Isolation::kSerializable,
-       block_.read_only()});
+      {version.value(), session_.client.database_oid,
+       block_.isolation() == txn::Isolation::kSerializable, block_.read_only()});
 }
 
-sql::SqlStatus Session::ImportSnapshot(const std::string& id) {
-  txn::Txn* txn = block_.txn();
-  if (txn->snapshot() || block_.savepoints() > 0) {
+sql::SqlStatus ImportSnapshot(const SessionParts& session, const std::string& id) {
+  txn::Txn* txn = session.block.txn();
+  if (txn->snapshot() || session.block.savepoints() > 0) {
     return {"25001", "SET TRANSACTION SNAPSHOT must be called before any query"};
   }
-  if (block_.isolation() == txn::Isolation::kReadCommitted) {
+  if (session.block.isolation() == txn::Isolation::kReadCommitted) {
     return {"0A000",
             "a snapshot-importing transaction must have isolation level SERIALIZABLE or "
             "REPEATABLE READ"};
   }
   std::optional<ExportedSnapshot> snapshot;
   if (IsSnapshotId(id)) {
-    SQL_ASSIGN_OR_RETURN_BASE(snapshot, manager_->cluster().FindSnapshot(id));
+    SQL_ASSIGN_OR_RETURN_BASE(snapshot, session.runner.manager().cluster().FindSnapshot(id));
   }
   if (!snapshot) return {"22023", "invalid snapshot identifier: \"" + id + "\""};
-  if (block_.isolation() == txn::Isolation::kSerializable) {
+  if (session.block.isolation() == txn::Isolation::kSerializable) {
     if (!snapshot->serializable) {
       return {"0A000",
               "a serializable transaction cannot import a snapshot from a non-serializable "
               "transaction"};
     }
-    if (snapshot->read_only && !block_.read_only()) {
+    if (snapshot->read_only && !session.block.read_only()) {
       return {"0A000",
               "a non-read-only serializable transaction cannot import a snapshot from a read-only "
               "transaction"};
     }
   }
-  if (snapshot->database != database_oid_) {
+  if (snapshot->database != session.client.database_oid) {
     return {"0A000", "cannot import a snapshot from a different database"};
   }
   SQL_RETURN_IF_BASE_ERROR(txn->UseSnapshot(Version(snapshot->version), snapshot->of_slot));
-  block_.set_has_queried();
+  session.block.set_has_queried();
   return {};
 }
 

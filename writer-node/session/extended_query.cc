@@ -9,6 +9,7 @@
 #include "writer-node/session/errors.h"
 #include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
+#include "writer-node/session/utility.h"
 
 namespace borealis::session {
 
@@ -21,18 +22,18 @@ void Session::HandleExtended(const pgwire::Message& message) {
   switch (message.type) {
     case FrontendType::kParse:
       status = HandleParse(message.body);
-      LogIfSlow("parse", last_query_, status);
+      activity_.LogIfSlow("parse", status);
       break;
     case FrontendType::kBind:
       status = HandleBind(message.body);
-      LogIfSlow("bind", last_query_, status);
+      activity_.LogIfSlow("bind", status);
       break;
     case FrontendType::kDescribe:
       status = HandleDescribe(message.body);
       break;
     case FrontendType::kExecute:
       status = HandleExecute(message.body);
-      LogIfSlow("execute", last_query_, status);
+      activity_.LogIfSlow("execute", status);
       break;
     case FrontendType::kClose:
       status = HandleClose(message.body);
@@ -40,20 +41,20 @@ void Session::HandleExtended(const pgwire::Message& message) {
     default:
       break;
   }
-  status = Explain(std::move(status));
+  status = statement_.Explain(std::move(status));
   EndStatement();
   if (pooled_ != nullptr) pooled_->Report();
   // Before the client has read its answers it gets no more of them.
   const Status sent =
       message.type == FrontendType::kFlush ? connection_.Flush() : connection_.FlushIfLarge();
-  if (!sent.ok()) closed_ = true;
-  if (status.ok() || closed_) return;
-  if (protocol_broken_) return ProtocolError(status.message());
+  if (!sent.ok()) output_.Close();
+  if (status.ok() || output_.closed()) return;
+  if (protocol_broken_) return output_.ProtocolError(status.message());
   FailStatement(status);
   skip_until_sync_ = true;
   // The client may have sent Flush behind it and wait for the answer before it sends Sync; that
   // Flush is skipped.
-  if (!connection_.Flush().ok()) closed_ = true;
+  if (!connection_.Flush().ok()) output_.Close();
 }
 
 // What follows a message that cannot be read cannot be trusted: the connection ends. Counts that do
@@ -71,12 +72,9 @@ sql::SqlStatus Session::HandleParse(ByteView body) {
   SQL_RETURN_IF_ERROR(FromClient(sql::Utf8Encoding(), name, &converted).status());
   SQL_ASSIGN_OR_RETURN(const std::string_view text,
                        FromClient(settings_.client_encoding(), message->query, &converted));
-  NoteQuery(text);
-  if (!name.empty() && prepared_.contains(name)) {
-    return {"42P05", "prepared statement \"" + name + "\" already exists"};
-  }
-  if (prepared_.size() >= kPreparedMax) return {"53000", "too many prepared statements"};
-  if (name.empty()) prepared_.erase("");
+  activity_.NoteQuery(text);
+  if (name.empty()) prepared_.Drop(name);
+  SQL_RETURN_IF_ERROR(prepared_.CheckCanAdd(name));
   SQL_ASSIGN_OR_RETURN(QueryPtr query,
                        manager_->plans().Parse(text, message->types, ScopeFor(*LatestCatalog())));
   const parser::Statement* statement = query->statement.get();
@@ -84,23 +82,15 @@ sql::SqlStatus Session::HandleParse(ByteView body) {
   if (statement != nullptr && !ends) SQL_RETURN_IF_ERROR(block_.CheckUsable());
   Prepared prepared;
   prepared.query = query;
-  prepared.created = StatementTimestamp();
+  prepared.created = functions_.StatementTimestamp();
   if (QueryPtr* planned = PlannedPart(&prepared.query)) {
     SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, PlanForDescribe(planned, nullptr));
     prepared.param_types = ParamTypes(*plan);
     if (planned == &prepared.query) prepared.result_types = ResultTypes(*plan);
   }
-  prepared_[name] = std::move(prepared);
-  if (pooled_ != nullptr) pooled_->state().PreparedChanged(name);
+  SQL_RETURN_IF_ERROR(prepared_.Add(name, std::move(prepared)));
   connection_.out().ParseComplete();
   return {};
-}
-
-sql::SqlResult<Prepared*> Session::FindPrepared(std::string_view name) {
-  auto it = prepared_.find(name);
-  if (it != prepared_.end()) return &it->second;
-  if (name.empty()) return SqlStatus("26000", "unnamed prepared statement does not exist");
-  return SqlStatus("26000", "prepared statement \"" + std::string(name) + "\" does not exist");
 }
 
 sql::SqlResult<std::vector<sql::Datum>> Session::BindParameters(
@@ -139,16 +129,11 @@ sql::SqlResult<std::vector<sql::Datum>> Session::BindParameters(
 sql::SqlStatus Session::HandleBind(ByteView body) {
   Result<pgwire::BindMessage> message = pgwire::DecodeBind(body);
   if (!message.ok()) return Malformed(message.status());
-  SQL_ASSIGN_OR_RETURN(Prepared * prepared, FindPrepared(message->statement));
-  NoteQuery(prepared->query->text);
+  SQL_ASSIGN_OR_RETURN(const PreparedPtr prepared, prepared_.Find(message->statement));
+  activity_.NoteQuery(prepared->query->text);
   const parser::Statement* statement = prepared->query->statement.get();
   const bool ends = statement != nullptr && statement->kind == parser::StatementKind::kTransaction;
   if (statement != nullptr && !ends) SQL_RETURN_IF_ERROR(block_.CheckUsable());
-  const std::string name(message->portal);
-  if (!name.empty() && portals_.contains(name)) {
-    return {"42P03", "portal \"" + name + "\" already exists"};
-  }
-  if (portals_.size() >= kPortalsMax) return {"53000", "too many portals"};
   Portal portal;
   portal.param_types = prepared->param_types;
   portal.result_types = prepared->result_types;
@@ -163,15 +148,14 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
     columns = plan->visible;
   }
   if (statement != nullptr && !IsPlanned(*statement)) {
-    std::vector<planner::OutputColumn> described;
-    SQL_ASSIGN_OR_RETURN(bool rows, UtilityColumns(*prepared->query, &described));
-    columns = rows ? described.size() : 0;
+    SQL_ASSIGN_OR_RETURN(const AnswerColumns described, DescribeUtility(parts_, *prepared->query));
+    columns = described ? described->size() : 0;
   }
   portal.query = prepared->query;
   const std::vector<sql::Type> no_types;
   SQL_ASSIGN_OR_RETURN(portal.params,
                        BindParameters(plan != nullptr ? plan->param_types : no_types, *message));
-  portal.created = StatementTimestamp();
+  portal.created = functions_.StatementTimestamp();
   portal.savepoints = block_.savepoints();
   portal.formats = std::move(message->result_formats);
   if (columns > 0 && portal.formats.size() > 1 && portal.formats.size() != columns) {
@@ -179,39 +163,25 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
                          " result formats but query has " + std::to_string(columns) + " columns"};
   }
   if (columns == 0) portal.formats.clear();
-  portals_.insert_or_assign(name, std::move(portal));
+  SQL_RETURN_IF_ERROR(portals_.Add(std::string(message->portal), std::move(portal)).status());
   connection_.out().BindComplete();
   return {};
 }
 
-sql::SqlStatus Session::DescribeQuery(QueryPtr* query, const std::vector<uint32_t>& param_types,
-                                      std::vector<planner::OutputColumn>* columns, bool* has_rows) {
-  *has_rows = false;
-  const parser::Statement* statement = (*query)->statement.get();
-  if (statement == nullptr) return {};
-  if (!IsPlanned(*statement)) {
-    SQL_ASSIGN_OR_RETURN(*has_rows, UtilityColumns(**query, columns));
-    return {};
-  }
-  SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, PlanForDescribe(query, &param_types));
-  columns->assign(plan->columns.begin(),
-                  plan->columns.begin() + static_cast<ptrdiff_t>(plan->visible));
-  *has_rows = PlanReturnsRows(*plan);
-  return {};
-}
-
 sql::SqlStatus Session::DescribePortal(Portal* portal) {
+  if (portal->state == Portal::State::kFailed) SQL_RETURN_IF_ERROR(block_.CheckUsable());
   const parser::Statement* statement = portal->query->statement.get();
   bool has_rows = false;
   if (statement != nullptr && IsPlanned(*statement)) {
     SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan,
                          PlanForDescribe(&portal->query, &portal->param_types));
     has_rows = PlanReturnsRows(*plan);
-    if (has_rows) SendPlanDescription(portal->query.get(), *plan, portal->formats);
+    if (has_rows) output_.SendPlanDescription(portal->query.get(), *plan, portal->formats);
   } else {
-    std::vector<planner::OutputColumn> columns;
-    SQL_RETURN_IF_ERROR(DescribeQuery(&portal->query, portal->param_types, &columns, &has_rows));
-    if (has_rows) SendRowDescription(columns, columns.size(), portal->formats);
+    SQL_ASSIGN_OR_RETURN(const AnswerColumns columns,
+                         DescribeQuery(parts_, &portal->query, portal->param_types));
+    has_rows = columns.has_value();
+    if (has_rows) output_.SendRowDescription(*columns, columns->size(), portal->formats);
   }
   if (!has_rows) connection_.out().NoData();
   return {};
@@ -221,17 +191,15 @@ sql::SqlStatus Session::HandleDescribe(ByteView body) {
   Result<pgwire::NamedObject> message = pgwire::DecodeNamed(body);
   if (!message.ok()) return Malformed(message.status());
   if (message->portal) {
-    const auto found = portals_.find(message->name);
-    if (found != portals_.end()) return DescribePortal(&found->second);
+    if (Portal* portal = portals_.Find(message->name)) return DescribePortal(portal);
     return {"34000", "portal \"" + std::string(message->name) + "\" does not exist"};
   }
-  SQL_ASSIGN_OR_RETURN(Prepared * prepared, FindPrepared(message->name));
-  std::vector<planner::OutputColumn> columns;
-  bool has_rows = false;
-  SQL_RETURN_IF_ERROR(DescribeQuery(&prepared->query, prepared->param_types, &columns, &has_rows));
+  SQL_ASSIGN_OR_RETURN(const PreparedPtr prepared, prepared_.Find(message->name));
+  SQL_ASSIGN_OR_RETURN(const AnswerColumns columns,
+                       DescribeQuery(parts_, &prepared->query, prepared->param_types));
   connection_.out().ParameterDescription(prepared->param_types);
-  if (has_rows) {
-    SendRowDescription(columns, columns.size(), {});
+  if (columns) {
+    output_.SendRowDescription(*columns, columns->size(), {});
   } else {
     connection_.out().NoData();
   }
@@ -243,12 +211,15 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
   if (!decoded.ok()) return Malformed(decoded.status());
   const std::string name(decoded->portal);
   const int64_t limit = decoded->rows_max;
-  auto it = portals_.find(name);
-  if (it == portals_.end()) return {"34000", "portal \"" + name + "\" does not exist"};
-  Portal& portal = it->second;
-  NoteQuery(portal.query->text);
-  const QueryPtr query = portal.query;  // the statement may close its own portal
+  Portal* const found = portals_.Find(name);
+  if (found == nullptr) return {"34000", "portal \"" + name + "\" does not exist"};
+  Portal& portal = *found;
+  activity_.NoteQuery(portal.query->text);
+  const QueryPtr query = portal.query;  // planning may replace the portal's
   const parser::Statement* statement = portal.query->statement.get();
+  // Before the portal runs: one that is older than a savepoint can go on after ROLLBACK TO.
+  const bool ends = statement == nullptr || statement->kind == parser::StatementKind::kTransaction;
+  if (!ends || portal.state == Portal::State::kFailed) SQL_RETURN_IF_ERROR(block_.CheckUsable());
   bool auto_commit = false;
   if (block_.state() == IdleState() && statement != nullptr &&
       statement->kind != parser::StatementKind::kTransaction) {
@@ -256,8 +227,8 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
     if (!next.ok()) {
       if (next.code() == Code::kCorruption) return Malformed(next.status());
       // Gone, or told to go, before it said that this is to be done.
-      SQL_RETURN_IF_ERROR(CancelStatus());
-      closed_ = true;
+      SQL_RETURN_IF_ERROR(statement_.CancelStatus());
+      output_.Close();
       return {};
     }
     auto_commit = *next == pgwire::FrontendType::kSync;
@@ -271,16 +242,17 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
     }
     return RunPortal(&portal, limit, auto_commit, result);
   };
-  SQL_RETURN_IF_ERROR(RunInTransaction(std::cref(work), auto_commit, &outcome));
+  const auto run = [&] { return RunInTransaction(std::cref(work), auto_commit, &outcome); };
+  SQL_RETURN_IF_ERROR(Portals::Run(&portal, run));
   if (outcome.empty) {
     connection_.out().EmptyQueryResponse();
   } else if (outcome.suspended) {
     connection_.out().PortalSuspended();
   } else {
-    CountStatement(*query, {}, outcome);
+    activity_.CountStatement(*query, {}, role_.current(), outcome);
     connection_.out().CommandComplete(outcome.tag);
   }
-  if (block_.state() == IdleState()) DropTransactionPortals();
+  if (block_.state() == IdleState()) portals_.DropOfTransaction();
   return {};
 }
 
@@ -289,10 +261,9 @@ sql::SqlStatus Session::HandleClose(ByteView body) {
   if (!message.ok()) return Malformed(message.status());
   const std::string name(message->name);
   if (message->portal) {
-    portals_.erase(name);
+    SQL_RETURN_IF_ERROR(portals_.Drop(name));
   } else {
-    prepared_.erase(name);
-    if (pooled_ != nullptr) pooled_->state().PreparedChanged(name);
+    prepared_.Drop(name);
   }
   connection_.out().CloseComplete();
   return {};
@@ -303,15 +274,15 @@ void Session::HandleSync() {
   skip_until_sync_ = false;
   if (block_.state() == TransactionBlock::State::kImplicit) {
     BeginStatement();
-    StopRuns();
+    portals_.StopRuns();
     const PooledSession::FinalCommit commit(pooled_.get(), PooledSession::FinalCommit::kSilent);
-    SqlStatus status = Explain(block_.CommitImplicit(nullptr));
+    SqlStatus status = statement_.Explain(block_.CommitImplicit(nullptr));
     if (status.ok()) manager_->metrics().commits.Add();
     EndStatement();
-    LogIfSlow("commit", last_query_, status);
+    activity_.LogIfSlow("commit", status);
     if (!status.ok()) ReportError(status);
   }
-  if (block_.state() == IdleState()) DropTransactionPortals();
+  if (block_.state() == IdleState()) portals_.DropOfTransaction();
   ready_wanted_ = true;
 }
 

@@ -3,8 +3,17 @@
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/notifications.h"
 #include "writer-node/session/session.h"
+#include "writer-node/session/utility.h"
 
 namespace borealis::session {
+namespace {
+
+// Returns null if the session has never listened or notified.
+Notifications* FindNotifications(const TransactionBlock& block) {
+  return static_cast<Notifications*>(block.FindHooks(typeid(Notifications)));
+}
+
+}  // namespace
 
 Notifications& Session::notifications() {
   if (notifications_ != nullptr) return *notifications_;
@@ -13,46 +22,50 @@ Notifications& Session::notifications() {
     if (waiting_ && block_.state() == IdleState() && !in_extended_) connection_.InterruptRead();
   };
   StatementContext& context = *this;
-  auto hooks =
-      std::make_unique<Notifications>(context, &manager_->notifications(), database_oid_, wake);
+  auto hooks = std::make_unique<Notifications>(context, &manager_->notifications(),
+                                               client_.database_oid, wake);
   notifications_ = hooks.get();
   block_.AddHooks(typeid(Notifications), std::move(hooks));
   return *notifications_;
 }
 
-sql::SqlStatus Session::RunNotify(const parser::NotifyStmt& stmt, Outcome* outcome) {
+sql::SqlStatus RunNotify(const UtilityCall& call, const parser::NotifyStmt& stmt) {
   switch (stmt.what) {
     case parser::NotifyKind::kListen:
-      outcome->tag = "LISTEN";
-      notifications().Listen(stmt.channel);
+      call.outcome.tag = "LISTEN";
+      call.session.runner.notifications().Listen(stmt.channel);
       return {};
     case parser::NotifyKind::kUnlisten:
-      outcome->tag = "UNLISTEN";
-      Unlisten(stmt.channel);
+      call.outcome.tag = "UNLISTEN";
+      Unlisten(call.session, stmt.channel);
       return {};
     case parser::NotifyKind::kNotify:
       break;
   }
-  outcome->tag = "NOTIFY";
-  return SendNotification(stmt.channel, stmt.payload);
+  call.outcome.tag = "NOTIFY";
+  return call.session.runner.functions().SendNotification(stmt.channel, stmt.payload);
 }
 
-void Session::Unlisten(const std::string& channel) {
-  if (notifications_ != nullptr) notifications_->Unlisten(channel);
+void Unlisten(const SessionParts& session, const std::string& channel) {
+  if (Notifications* notifications = FindNotifications(session.block)) {
+    notifications->Unlisten(channel);
+  }
 }
 
-sql::SqlStatus Session::SendNotification(std::string_view channel, std::string_view payload) {
+sql::SqlStatus SessionFunctions::SendNotification(std::string_view channel,
+                                                  std::string_view payload) {
   env::HoldLoopLock();
   if (block_.txn() == nullptr) return sql::FeatureNotSupported("pg_notify outside a statement");
-  return notifications().Send(channel, payload);
+  return session_.runner.notifications().Send(channel, payload);
 }
 
-std::vector<std::string> Session::ListeningChannels() {
+std::vector<std::string> SessionFunctions::ListeningChannels() {
   env::HoldLoopLock();
-  return notifications_ != nullptr ? notifications_->channels() : std::vector<std::string>();
+  const Notifications* notifications = FindNotifications(block_);
+  return notifications != nullptr ? notifications->channels() : std::vector<std::string>();
 }
 
-double Session::NotificationQueueUsage() {
+double SessionFunctions::NotificationQueueUsage() {
   env::HoldLoopLock();
   return manager_->notifications().usage();
 }
@@ -64,11 +77,11 @@ void Session::DeliverNotifications(bool catch_up) {
   if (catch_up) notifications_->CatchUp();
   const sql::Encoding& encoding = settings_.client_encoding();
   // Sending may wait while more arrive. Nothing waits after the queue was seen empty.
-  for (auto next = notifications_->Next(); next != nullptr && !closed_;) {
+  for (auto next = notifications_->Next(); next != nullptr && !output_.closed();) {
     connection_.out().Notification(next->pid, ToClientLossy(encoding, next->channel),
                                    ToClientLossy(encoding, next->payload));
     next = notifications_->Next();
-    if (!(next != nullptr ? connection_.FlushIfLarge() : connection_.Flush()).ok()) closed_ = true;
+    if (!(next != nullptr ? connection_.FlushIfLarge() : connection_.Flush()).ok()) output_.Close();
     if (next == nullptr) next = notifications_->Next();
   }
 }

@@ -1,4 +1,6 @@
 // From the first byte to ReadyForQuery. docs/design/authentication.md.
+#include "writer-node/session/login.h"
+
 #include <algorithm>
 
 #include "common/pki/certificate.h"
@@ -6,7 +8,6 @@
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/pooling/pooled_session.h"
-#include "writer-node/session/session.h"
 
 namespace borealis::session {
 namespace {
@@ -28,18 +29,18 @@ const std::string* FindParameter(const pgwire::StartupPacket& packet, std::strin
 
 }  // namespace
 
-bool Session::Refuse(const SqlStatus& status) {
+bool Login::Refuse(const sql::SqlStatus& status) {
   manager_->metrics().login_failures.Add();
   connection_.out().Error(ToFields(status, pgwire::Severity::kFatal));
-  closed_ = true;
+  session_.output.Close();
   return false;
 }
 
-bool Session::Refuse(std::string sqlstate, std::string message) {
-  return Refuse(SqlStatus(sqlstate, std::move(message)));
+bool Login::Refuse(std::string sqlstate, std::string message) {
+  return Refuse(sql::SqlStatus(sqlstate, std::move(message)));
 }
 
-bool Session::Login() {
+bool Login::Run() {
   connection_.set_read_deadline(services_.loop->clock().Monotonic() +
                                 manager_->options().authentication_timeout);
   pgwire::StartupPacket packet;
@@ -57,7 +58,8 @@ bool Session::Login() {
   if (manager_->draining() && pooled_ == nullptr) {
     return Refuse("57P03", "the database system is shutting down");
   }
-  if (!manager_->Serves(pid_)) return Refuse("57P03", "the database system is starting up");
+  if (!manager_->Serves(session_.client.pid))
+    return Refuse("57P03", "the database system is starting up");
   if (packet.version_minor > 0 || !packet.unknown_options.empty()) {
     connection_.out().NegotiateProtocolVersion(3 << 16, packet.unknown_options);
   }
@@ -65,48 +67,53 @@ bool Session::Login() {
   const catalog::RolePtr role = snapshot->FindRole(*user);
   if (!Authenticate(*user, role)) return false;
 
-  user_ = role->name;
-  role_oid_ = role->oid;
+  session_.client.user = role->name;
+  session_.client.login_role = role->oid;
   // A proxy's client is logged in without a slot too. It waits for one at the proxy.
-  slot_taken_ = manager_->TakeSlot(role->superuser);
-  if (!slot_taken_ && pooled_ == nullptr) return Refuse("53300", "sorry, too many clients already");
+  session_.client.has_slot = manager_->TakeSlot(role->superuser);
+  if (!session_.client.has_slot && pooled_ == nullptr)
+    return Refuse("53300", "sorry, too many clients already");
   const std::string* database = FindParameter(packet, "database");
-  database_ = database == nullptr || database->empty() ? user_ : *database;
-  if (const SqlStatus status = EnterDatabase(*snapshot, *role); !status.ok()) return Refuse(status);
+  session_.client.database =
+      database == nullptr || database->empty() ? session_.client.user : *database;
+  if (const sql::SqlStatus status = EnterDatabase(session_, *snapshot, *role); !status.ok())
+    return Refuse(status);
   connection_.set_logged_in();
   // Before any notice: until this has come, clients take nothing but errors and questions.
   connection_.out().AuthenticationOk();
   // Before the client's own settings, which must not influence it.
   const std::string* application = FindParameter(packet, "application_name");
   const bool named = application != nullptr && pgwire::ValidUtf8(*application);
-  if (const SqlStatus status = code_->CheckLogin(*snapshot, *role, named ? *application : "");
+  if (const sql::SqlStatus status =
+          session_.runner.code().CheckLogin(*snapshot, *role, named ? *application : "");
       !status.ok())
     return Refuse(status);
-  if (const SqlStatus status = ApplyFirstSettings(*snapshot, *role, packet); !status.ok()) {
+  if (const sql::SqlStatus status = ApplyFirstSettings(session_, *snapshot, *role, packet);
+      !status.ok()) {
     return Refuse(status);
   }
   if (pooled_ != nullptr) {
-    if (const SqlStatus status = pooled_->LoggedIn(*role, packet); !status.ok())
+    if (const sql::SqlStatus status = pooled_->LoggedIn(*role, packet); !status.ok())
       return Refuse(status);
   }
-  ReportSettings();
-  connection_.out().BackendKeyData(pid_, secret_);
+  session_.output.ReportSettings();
+  connection_.out().BackendKeyData(session_.client.pid, session_.client.secret);
   return true;
 }
 
 // Answers SSLRequest and GSSENCRequest (each once), and CancelRequest, which has no answer.
-bool Session::ReadStartup(pgwire::StartupPacket* packet) {
+bool Login::ReadStartup(pgwire::StartupPacket* packet) {
   bool ssl_asked = false, gss_asked = false;
   while (true) {
     Result<ByteView> body = connection_.ReadStartupPacket();
     if (!body.ok()) {
-      if (body.code() == Code::kCorruption) ProtocolError(body.status().message());
+      if (body.code() == Code::kCorruption) session_.output.ProtocolError(body.status().message());
       return false;
     }
     Result<pgwire::StartupPacket> decoded = pgwire::DecodeStartup(*body);
     if (!decoded.ok()) {
       const bool version = decoded.code() == Code::kUnsupported;
-      SendFatal(version ? "0A000" : "08P01", decoded.status().message());
+      session_.output.SendFatal(version ? "0A000" : "08P01", decoded.status().message());
       return false;
     }
     switch (decoded->kind) {
@@ -121,7 +128,7 @@ bool Session::ReadStartup(pgwire::StartupPacket* packet) {
         bool& asked = decoded->kind == pgwire::StartupPacket::Kind::kSsl ? ssl_asked : gss_asked;
         // What was sent before the answer could have been put there by somebody in between.
         if (asked || connection_.has_buffered_input()) {
-          ProtocolError("received unencrypted data after an encryption request");
+          session_.output.ProtocolError("received unencrypted data after an encryption request");
           return false;
         }
         asked = true;
@@ -136,7 +143,7 @@ bool Session::ReadStartup(pgwire::StartupPacket* packet) {
   }
 }
 
-bool Session::StartTls() {
+bool Login::StartTls() {
   const Status started = connection_.StartTls(manager_->options().tls->current(),
                                               manager_->options().authentication_timeout);
   if (started.ok()) return true;
@@ -147,7 +154,7 @@ bool Session::StartTls() {
 
 // Everybody waits for the same answers and works for the same time: the exchange of a user who does
 // not exist differs from a wrong password's in nothing but a flag that is looked at last.
-catalog::SnapshotPtr Session::CatalogForLogin() {
+catalog::SnapshotPtr Login::CatalogForLogin() {
   Result<Version> version = services_.txns->storage()->ReadIndex(kFreshCatalogTimeout);
   if (version.ok()) {
     Result<catalog::SnapshotPtr> snapshot = services_.catalog->At(*version);
@@ -156,7 +163,7 @@ catalog::SnapshotPtr Session::CatalogForLogin() {
   return services_.catalog->Latest();
 }
 
-Result<ByteView> Session::ReadSasl() {
+Result<ByteView> Login::ReadSasl() {
   Status flushed = connection_.Flush();
   if (!flushed.ok()) return flushed;
   Result<pgwire::Message> message = connection_.ReadMessage();
@@ -164,20 +171,21 @@ Result<ByteView> Session::ReadSasl() {
   return message->body;
 }
 
-bool Session::Authenticate(const std::string& user, const catalog::RolePtr& role) {
+bool Login::Authenticate(const std::string& user, const catalog::RolePtr& role) {
   pgwire::ScramVerifier verifier = pgwire::MockVerifier(user, manager_->mock_secret());
   bool genuine = false;
   Result<pgwire::ScramVerifier> stored =
       pgwire::ScramVerifier::Parse(role == nullptr ? "" : role->scram_verifier);
   if (stored.ok()) {
     verifier = *std::move(stored);
-    genuine = !role->valid_until || *role->valid_until >= ClockTimestamp();
+    genuine =
+        !role->valid_until || *role->valid_until >= session_.runner.functions().ClockTimestamp();
   }
   pgwire::ScramServer scram(std::move(verifier), genuine, MakeNonce(*services_.random));
 
   auto failed = [&](const Status& status) {
     if (status.code() == Code::kCorruption) {
-      ProtocolError(status.message());
+      session_.output.ProtocolError(status.message());
       return false;
     }
     if (status.code() != Code::kUnauthenticated) return false;  // gone, or too late

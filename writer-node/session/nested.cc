@@ -62,7 +62,7 @@ sql::SqlResult<Portal> Session::NestedPortal(const parser::Statement& statement,
                                              std::string_view text, const NestedOptions& options) {
   if (!IsPlanned(statement)) return sql::FeatureNotSupported("a nested utility statement");
   const Query* inner = ddl_portal_ != nullptr ? ddl_portal_->query->inner.get() : nullptr;
-  if (inner != nullptr && inner->statement.get() == &statement) return InnerPortal(*ddl_portal_);
+  if (inner != nullptr && inner->statement.get() == &statement) return ddl_portal_->Inner();
   Portal portal;
   portal.query = MakeQuery(text, {std::shared_ptr<void>(), &statement}, options.param_types);
   portal.param_types = options.param_types;
@@ -88,12 +88,10 @@ sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& stateme
       if (options.sink != nullptr) SQL_RETURN_IF_ERROR(options.sink(row));
     }
   };
-  const catalog::Oid outer_role = nested_role_;
-  if (options.role != 0) nested_role_ = options.role;
+  const CurrentRole::Imposed role(&role_, options.role);
   ++nesting_;
   SqlStatus status = run();
   --nesting_;
-  nested_role_ = outer_role;
   if (!status.ok()) return status;
   result.plan = portal.plan;
   if (portal.plan->command != planner::CommandKind::kSelect) {

@@ -42,15 +42,15 @@ std::string_view CommandOf(const planner::Plan& plan) {
 
 sql::IoContext Session::Io() {
   sql::IoContext io;
-  io.session = this;
-  io.now_micros = TransactionTimestamp();
+  io.session = &functions_;
+  io.now_micros = functions_.TransactionTimestamp();
   io.extra_float_digits = static_cast<int>(settings_.Int(SettingId::kExtraFloatDigits));
   return io;
 }
 
 catalog::SnapshotPtr Session::LatestCatalog() {
   env::HoldLoopLock();
-  return services_.catalog->LatestFor(database_oid_);
+  return services_.catalog->LatestFor(client_.database_oid);
 }
 
 sql::SqlResult<catalog::SnapshotPtr> Session::ExactCatalog() {
@@ -59,12 +59,11 @@ sql::SqlResult<catalog::SnapshotPtr> Session::ExactCatalog() {
   if (!snapshot.ok()) {
     return executor::FromTxn(snapshot.status(), *block_.txn(), statement_catalog_.get());
   }
-  statement_catalog_ = (*snapshot)->ForDatabase(database_oid_);
+  statement_catalog_ = (*snapshot)->ForDatabase(client_.database_oid);
   if (statement_catalog_->database_exists()) return statement_catalog_;
   // Another writer has dropped it, and could not end this session.
-  terminate_ = true;
-  cancel_ = CancelReason::kTerminate;
-  return CancelStatus().WithDetail("Database \"" + database_ + "\" was dropped.");
+  statement_.MakeFatal();
+  return statement_.CancelStatus().WithDetail("Database \"" + client_.database + "\" was dropped.");
 }
 
 sql::SqlStatus Session::RecordCatalogRead() {
@@ -84,7 +83,7 @@ sql::SqlResult<catalog::SnapshotPtr> Session::StrongCatalog() {
   const std::chrono::milliseconds wait(settings_.Int(SettingId::kQuorumWait));
   SQL_ASSIGN_OR_RETURN_BASE(Version version, services_.txns->storage()->ReadIndex(wait));
   SQL_ASSIGN_OR_RETURN_BASE(catalog::SnapshotPtr snapshot, services_.catalog->At(version));
-  return snapshot->ForDatabase(database_oid_);
+  return snapshot->ForDatabase(client_.database_oid);
 }
 
 binder::BindOptions Session::BindOptionsFor(const catalog::SnapshotPtr& catalog,
@@ -103,7 +102,7 @@ sql::SqlResult<planner::PlanRef> Session::PlanForDescribe(
   HistorySession::FollowSetting(*this);
   if (block_.txn() == nullptr && !settings_.Text(SettingId::kAsOf).empty()) {
     SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr past,
-                         Hooks<HistorySession>().CatalogAtSetting(database_oid_));
+                         Hooks<HistorySession>().CatalogAtSetting(client_.database_oid));
     return plan_for(past);
   }
   // Nor is the newest one right for a transaction that goes on with its first snapshot.
@@ -148,7 +147,7 @@ executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snaps
   context.txn = block_.txn();
   context.catalog = services_.catalog;
   context.snapshot = snapshot;
-  context.session = this;
+  context.session = &functions_;
   context.code = code_;
   context.params = params;
   context.virtual_tables = &virtual_tables_;
@@ -220,10 +219,10 @@ sql::SqlResult<planner::PlanRef> Session::PlanPortal(Portal* portal, bool auto_c
 sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& plan,
                                         bool auto_commit, PlanChoice* choice) {
   // A cancel that came while the catalog was awaited: the statement's begin would forget it.
-  SQL_RETURN_IF_ERROR(CancelStatus());
+  SQL_RETURN_IF_ERROR(statement_.CancelStatus());
   txn::Txn* txn = block_.txn();
   statement_catalog_ = choice->snapshot;
-  if (!plan->read_only) last_change_ = last_query_;
+  if (!plan->read_only) activity_.NoteChange();
   const txn::Savepoint savepoint = txn->SetSavepoint();
   executor::ExecContext context = MakeExecContext(choice->snapshot, &portal->params, auto_commit);
   context.profile = portal->profile;
@@ -270,11 +269,11 @@ sql::SqlResult<bool> Session::StartPlan(Portal* portal, const planner::PlanRef& 
 sql::SqlStatus Session::StartPlanned(Portal* portal, bool auto_commit) {
   if (portal->started) return {};
   SQL_RETURN_IF_ERROR(block_.CheckUsable());
-  SQL_RETURN_IF_ERROR(CancelStatus());
+  SQL_RETURN_IF_ERROR(statement_.CancelStatus());
   if (settings_.Text(SettingId::kAsOf) != block_.as_of()) {
     return {"0A000", "a routine cannot change borealis.as_of, or commit while it is set"};
   }
-  SQL_RETURN_IF_ERROR(KeepStreamingPortals(portal));
+  SQL_RETURN_IF_ERROR(portals_.KeepStreaming());
   txn::Txn* txn = block_.txn();
   SetLockTimeouts(settings_, txn);
   // In read committed the statement before has left its snapshot behind.

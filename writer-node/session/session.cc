@@ -1,10 +1,12 @@
 #include "writer-node/session/session.h"
 
-#include "common/env/loop_lock.h"
+#include <tuple>
+
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
+#include "writer-node/session/login.h"
 #include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/table_locks.h"
 
@@ -26,15 +28,10 @@ class Session::CommitHooks final : public TransactionHooks {
         session_->MakeExecContext(session_->StatementCatalog(), nullptr, false));
   }
 
-  // A cursor WITH HOLD outlives its transaction only if that commits.
   void AfterTransaction(bool committed) override {
     if (const auto began = std::exchange(commit_began_, std::nullopt)) {
       session_->manager_->recent_commits().Record(static_cast<uint64_t>((Now() - *began).count()));
     }
-    std::erase_if(session_->portals_, [committed](const auto& entry) {
-      return entry.second.hold && !entry.second.committed && !committed;
-    });
-    for (auto& [name, portal] : session_->portals_) portal.committed = portal.hold;
   }
 
  private:
@@ -46,30 +43,28 @@ class Session::CommitHooks final : public TransactionHooks {
 
 Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, int32_t pid,
                  int32_t secret)
-    : LockViews(this),
-      MeasuredSizes(this),
-      manager_(manager),
+    : manager_(manager),
       services_(manager->services()),
       connection_(std::move(stream)),
-      pid_(pid),
-      secret_(secret),
+      client_{.pid = pid, .secret = secret},
       locks_(manager->services().txns->storage(), static_cast<uint64_t>(pid)),
       block_(
           manager->services().txns, &settings_, &locks_, &manager->services().loop->clock(),
           [this](std::string code, std::string text) { Warn(std::move(code), std::move(text)); }),
-      session_started_(manager->services().loop->clock().Wall()),
-      state_changed_(session_started_),
-      cancel_event_(*manager->services().loop) {
+      portals_(static_cast<Portals&>(*block_.AddHooks(
+          typeid(Portals), std::make_unique<Portals>([this] { return Spilling(); })))),
+      statement_(services_.loop, &block_, [this] { return TerminationReason(); }),
+      session_started_(statement_.state_changed()) {
   connection_.set_memory_check([workspace = services_.txns->workspace()](size_t bytes) {
     return workspace->CheckAllocation(bytes);
   });
-  virtual_tables_.session = this;
+  virtual_tables_.session = &functions_;
   // First: deferred triggers fire before deferred constraints are checked.
   code_ = static_cast<CodeSession*>(
       block_.AddHooks(typeid(CodeSession), std::make_unique<CodeSession>(this)));
   block_.AddHooks(typeid(CommitHooks), std::make_unique<CommitHooks>(this));
-  virtual_tables_.prepared = [this] { return PreparedRows(); };
-  virtual_tables_.cursors = [this] { return CursorRows(); };
+  virtual_tables_.prepared = [this] { return prepared_.Rows(); };
+  virtual_tables_.cursors = [this] { return portals_.Rows(); };
   virtual_tables_.settings = [this] { return settings_.Describe(); };
   ConnectClusterViews();
   pooled_ = PooledSession::For(this, connection_.stream());
@@ -80,17 +75,17 @@ Session::~Session() = default;
 void Session::Run() {
   const bool resumes = pooled_ != nullptr && pooled_->open().resume;
   ready_wanted_ = !resumes;
-  if (resumes ? pooled_->Resume() : Login()) Serve();
-  portals_.clear();
+  if (resumes ? pooled_->Resume() : Login(parts_).Run()) Serve();
+  std::ignore = portals_.DropAll();  // none is active or pinned
   block_.Abandon();
   block_.EndSession();
   locks_.UnlockAll(/*wait=*/false);
-  if (slot_taken_) manager_->ReturnSlot();
+  if (client_.has_slot) manager_->ReturnSlot();
   connection_.CloseAfterFlush(kLastWordsTimeout);
 }
 
 void Session::Serve() {
-  while (!closed_) {
+  while (!output_.closed()) {
     if (!BeforeRead()) return;
     waiting_ = true;
     Result<pgwire::Message> message = connection_.ReadMessage();
@@ -110,7 +105,7 @@ void Session::Serve() {
 // Who drains waits for the Sync; who was told to go now takes one that is here already.
 bool Session::Ending() const {
   const bool idle = block_.state() == IdleState();
-  if (terminate_) return !(idle && in_extended_ && connection_.has_buffered_sync());
+  if (statement_.terminating()) return !(idle && in_extended_ && connection_.has_buffered_sync());
   // A proxy takes its sessions away itself, as it alone knows that no request is on its way.
   return drain_ && idle && !in_extended_ && pooled_ == nullptr;
 }
@@ -124,7 +119,7 @@ bool Session::BeforeRead() {
   DeliverNotifications(/*catch_up=*/false);
   if (Ending()) {
     const SqlStatus reason = TerminationReason();
-    SendFatal(std::string(reason.sqlstate()), reason.message());
+    output_.SendFatal(std::string(reason.sqlstate()), reason.message());
     return false;
   }
   connection_.ClearInterrupt();
@@ -144,20 +139,20 @@ bool Session::BeforeRead() {
 bool Session::OnReadFailure(const Status& status) {
   switch (status.code()) {
     case Code::kCancelled:
-      if (env::FiberCancelled()) terminate_ = true;
+      if (env::FiberCancelled()) statement_.Terminate();
       return true;  // BeforeRead looks why
     case Code::kDeadlineExceeded:
       if (block_.state() == IdleState()) {
-        SendFatal("57P05", "terminating connection due to idle-session timeout");
+        output_.SendFatal("57P05", "terminating connection due to idle-session timeout");
       } else {
-        SendFatal("25P03", "terminating connection due to idle-in-transaction timeout");
+        output_.SendFatal("25P03", "terminating connection due to idle-in-transaction timeout");
       }
       return false;
     case Code::kResourceExhausted:
-      SendFatal("53200", "out of memory: the message is too long for this writer");
+      output_.SendFatal("53200", "out of memory: the message is too long for this writer");
       return false;
     case Code::kCorruption:
-      ProtocolError(status.message());
+      output_.ProtocolError(status.message());
       return false;
     default:
       return false;  // the client is gone
@@ -174,21 +169,21 @@ bool Session::HandleMessage(const pgwire::Message& message) {
     case FrontendType::kQuery: {
       Result<std::string_view> text = pgwire::DecodeQuery(message.body);
       if (!text.ok()) {
-        ProtocolError(text.status().message());
+        output_.ProtocolError(text.status().message());
         return false;
       }
       in_extended_ = false;
       SimpleQuery(*text);
       ready_wanted_ = true;
-      return !closed_;
+      return !output_.closed();
     }
     case FrontendType::kSync:
       if (!pgwire::DecodeEmpty(message.body).ok()) {
-        ProtocolError("invalid message format");
+        output_.ProtocolError("invalid message format");
         return false;
       }
       HandleSync();
-      return !closed_;
+      return !output_.closed();
     case FrontendType::kTerminate:
       return false;
     case FrontendType::kCopyData:
@@ -200,27 +195,21 @@ bool Session::HandleMessage(const pgwire::Message& message) {
       ready_wanted_ = true;
       return true;
     case FrontendType::kPassword:
-      ProtocolError("unexpected password message");
+      output_.ProtocolError("unexpected password message");
       return false;
     default:
       HandleExtended(message);
-      return !closed_;
-  }
-}
-
-void Session::ReportSettings() {
-  for (const auto& [name, value] : settings_.TakeChanges()) {
-    connection_.out().ParameterStatus(name, ToClientLossy(settings_.client_encoding(), value));
+      return !output_.closed();
   }
 }
 
 void Session::ReadyForQuery() {
   SendLockReleases(services_);
   DeliverNotifications(/*catch_up=*/true);
-  ReportSettings();
+  output_.ReportSettings();
   if (pooled_ != nullptr) pooled_->ReportReady();
   connection_.out().ReadyForQuery(block_.status());
-  if (!connection_.Flush().ok()) closed_ = true;
+  if (!connection_.Flush().ok()) output_.Close();
   idle_since_ = services_.loop->clock().Monotonic();
 }
 
@@ -229,61 +218,16 @@ void Session::ReportError(const SqlStatus& status) {
   if (status.sqlstate() == "40001") manager_->metrics().conflicts.Add();
   if (status.sqlstate().starts_with("XX")) {
     services_.logger.Error("a statement failed by an internal error",
-                           {{"pid", pid_}, {"error", status.ToString()}});
+                           {{"pid", client_.pid}, {"error", status.ToString()}});
   }
-  const bool fatal = cancel_ == CancelReason::kTerminate;
+  const bool fatal = statement_.fatal();
   connection_.out().Error(
       ToClient(settings_.client_encoding(),
                ToFields(status, fatal ? pgwire::Severity::kFatal : pgwire::Severity::kError)));
-  if (fatal) closed_ = true;
-}
-
-void Session::Notify(sql::NoticeLevel level, const sql::SqlError& notice) {
-  env::HoldLoopLock();
-  const std::string& least = settings_.Text(SettingId::kClientMinMessages);
-  pgwire::Severity severity = pgwire::Severity::kInfo;  // always sent
-  switch (level) {
-    case sql::NoticeLevel::kDebug:
-      if (!least.starts_with("debug")) return;
-      severity = pgwire::Severity::kDebug;
-      break;
-    case sql::NoticeLevel::kInfo:
-      break;
-    case sql::NoticeLevel::kNotice:
-      if (least == "error" || least == "warning") return;
-      severity = pgwire::Severity::kNotice;
-      break;
-    case sql::NoticeLevel::kWarning:
-      if (least == "error") return;
-      severity = pgwire::Severity::kWarning;
-      break;
-  }
-  code_->SendNotice([&] {
-    connection_.out().Notice(
-        ToClient(settings_.client_encoding(), ToFields(SqlStatus(notice), severity)));
-  });
-}
-
-void Session::SendFatal(std::string sqlstate, std::string message) {
-  connection_.out().Error(
-      ToFields(pgwire::Severity::kFatal, std::move(sqlstate), std::move(message)));
-  closed_ = true;
-}
-
-void Session::ProtocolError(const std::string& message) {
-  services_.logger.Warning("a client broke the protocol",
-                           {{"peer", connection_.peer_address()}, {"error", message}});
-  SendFatal("08P01", message);
+  if (fatal) output_.Close();
 }
 
 // ------------------------------------------------------------------------------ from other fibers
-
-void Session::CancelStatement() {
-  if (!running_ || cancel_ != CancelReason::kNone) return;
-  cancel_ = CancelReason::kUser;
-  cancel_event_.NotifyAll();
-  if (block_.txn() != nullptr) block_.txn()->Cancel();
-}
 
 void Session::Drain() {
   drain_ = true;
@@ -291,13 +235,8 @@ void Session::Drain() {
 }
 
 void Session::Terminate() {
-  terminate_ = true;
   if (pooled_ != nullptr && manager_->draining()) pooled_->Leave();
-  if (running_) {
-    cancel_ = CancelReason::kTerminate;
-    cancel_event_.NotifyAll();
-    if (block_.txn() != nullptr) block_.txn()->Cancel();
-  }
+  statement_.Terminate();
   connection_.InterruptAll();
 }
 

@@ -1,6 +1,7 @@
 // Implements SET, RESET, SHOW and DISCARD, and the functions on settings.
 #include "common/env/loop_lock.h"
-#include "writer-node/session/session.h"
+#include "writer-node/session/session_functions.h"
+#include "writer-node/session/utility.h"
 
 namespace borealis::session {
 namespace {
@@ -31,43 +32,49 @@ parser::TransactionModes ModesFor(SettingId id, const std::string& value) {
   return modes;
 }
 
+planner::OutputColumn TextColumn(std::string name) {
+  return {std::move(name), {sql::oid::kText, -1}};
+}
+
 }  // namespace
 
-sql::SqlStatus Session::RunSet(const parser::SetStmt& stmt, Outcome* outcome) {
+sql::SqlStatus RunSet(const UtilityCall& call, const parser::SetStmt& stmt) {
   using parser::SetKind;
-  outcome->tag = stmt.what == SetKind::kReset || stmt.what == SetKind::kResetAll ? "RESET" : "SET";
+  const SessionParts& session = call.session;
+  call.outcome.tag =
+      stmt.what == SetKind::kReset || stmt.what == SetKind::kResetAll ? "RESET" : "SET";
   if (stmt.what == SetKind::kTransaction || stmt.what == SetKind::kSnapshot) {
-    WarnOutsideBlock("SET TRANSACTION");
+    call.WarnOutsideBlock("SET TRANSACTION");
   } else if (stmt.local) {
-    WarnOutsideBlock("SET LOCAL");
+    call.WarnOutsideBlock("SET LOCAL");
   }
   switch (stmt.what) {
     case SetKind::kValue: {
       SQL_ASSIGN_OR_RETURN(const std::string text, JoinSettingValues(stmt.name, stmt.values));
-      return ChangeSetting(stmt.name, text, stmt.local);
+      return ChangeSetting(session, stmt.name, text, stmt.local);
     }
     case SetKind::kCurrent: {
-      SQL_ASSIGN_OR_RETURN(const std::string text, settings_.Show(stmt.name));
-      return ChangeSetting(stmt.name, text, stmt.local);
+      SQL_ASSIGN_OR_RETURN(const std::string text, session.settings.Show(stmt.name));
+      return ChangeSetting(session, stmt.name, text, stmt.local);
     }
     case SetKind::kDefault:
     case SetKind::kReset:
-      return ChangeSetting(stmt.name, std::nullopt, stmt.local);
+      return ChangeSetting(session, stmt.name, std::nullopt, stmt.local);
     case SetKind::kResetAll:
-      settings_.ResetAll();
+      session.settings.ResetAll();
       return {};
     case SetKind::kTransaction:
-      return block_.SetModes(stmt.modes);
+      return session.block.SetModes(stmt.modes);
     case SetKind::kSnapshot:
-      return ImportSnapshot(stmt.values.at(0));
+      return ImportSnapshot(session, stmt.values.at(0));
     case SetKind::kSessionDefaults:
       break;
   }
-  return SetSessionDefaults(stmt.modes, &settings_);
+  return SetSessionDefaults(stmt.modes, &session.settings);
 }
 
-sql::SqlStatus Session::ChangeSetting(std::string_view name, const std::optional<std::string>& text,
-                                      bool local) {
+sql::SqlStatus ChangeSetting(const SessionParts& session, std::string_view name,
+                             const std::optional<std::string>& text, bool local) {
   const SettingDefinition* definition = FindSettingDefinition(name);
   // Any name with a dot can be set, but these values would promise another behavior of PL/pgSQL.
   constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
@@ -79,14 +86,9 @@ sql::SqlStatus Session::ChangeSetting(std::string_view name, const std::optional
       return sql::FeatureNotSupported(std::string(name) + " = " + *text);
   }
   const SettingId id = definition != nullptr ? definition->id : SettingId::kOther;
-  if (id == SettingId::kRole || id == SettingId::kSessionAuthorization) {
-    // Otherwise a materialized view's query could take over the role of whoever refreshes it.
-    if (nested_role_ != 0) {
-      return {"42501", "cannot set parameter \"" + std::string(name) +
-                           "\" within security-restricted operation"};
-    }
-    return id == SettingId::kRole ? SetRole(text.value_or(default_role_), local)
-                                  : SetSessionAuthorization(text, local);
+  if (id == SettingId::kRole) return session.role.SetRole(text, local);
+  if (id == SettingId::kSessionAuthorization) {
+    return session.role.SetSessionAuthorization(text, local);
   }
   constexpr std::pair<SettingId, SettingId> kOfTransaction[] = {
       {SettingId::kTransactionIsolation, SettingId::kDefaultTransactionIsolation},
@@ -96,74 +98,86 @@ sql::SqlStatus Session::ChangeSetting(std::string_view name, const std::optional
     if (id != current) continue;
     SQL_ASSIGN_OR_RETURN(
         const std::string value,
-        CanonicalSettingValue(*definition, text.value_or(settings_.Text(fallback))));
-    return block_.SetModes(ModesFor(id, value));
+        CanonicalSettingValue(*definition, text.value_or(session.settings.Text(fallback))));
+    return session.block.SetModes(ModesFor(id, value));
   }
-  return text ? settings_.SetText(name, *text, local) : settings_.Reset(name, local);
+  return text ? session.settings.SetText(name, *text, local) : session.settings.Reset(name, local);
 }
 
-sql::SqlStatus Session::RunShow(const parser::ShowStmt& stmt, Portal* portal, Outcome* outcome) {
-  outcome->tag = "SHOW";
-  SQL_RETURN_IF_ERROR(UtilityColumns(*portal->query, &portal->columns).status());
-  if (stmt.name != "all") {
-    SQL_ASSIGN_OR_RETURN(const std::string value, settings_.Show(stmt.name));
-    return portal->kept.Append({sql::Datum::String(value)});
+sql::SqlResult<AnswerColumns> DescribeShow(const SessionParts& session,
+                                           const parser::ShowStmt& stmt) {
+  if (stmt.name == "all") {
+    return AnswerColumns(
+        std::vector{TextColumn("name"), TextColumn("setting"), TextColumn("description")});
   }
-  for (const catalog::SettingRow& row : settings_.Describe()) {
-    SQL_ASSIGN_OR_RETURN(const std::string value, settings_.Show(row.name));
+  SQL_RETURN_IF_ERROR(session.settings.Show(stmt.name).status());
+  const SettingDefinition* definition = FindSettingDefinition(stmt.name);
+  return AnswerColumns(
+      std::vector{TextColumn(definition != nullptr ? std::string(definition->name) : stmt.name)});
+}
+
+sql::SqlStatus RunShow(const UtilityCall& call, const parser::ShowStmt& stmt) {
+  const SessionParts& session = call.session;
+  SQL_ASSIGN_OR_RETURN(AnswerColumns columns, DescribeShow(session, stmt));
+  call.portal.columns = *std::move(columns);
+  if (stmt.name != "all") {
+    SQL_ASSIGN_OR_RETURN(const std::string value, session.settings.Show(stmt.name));
+    return call.portal.kept.Append({sql::Datum::String(value)});
+  }
+  for (const catalog::SettingRow& row : session.settings.Describe()) {
+    SQL_ASSIGN_OR_RETURN(const std::string value, session.settings.Show(row.name));
     SQL_RETURN_IF_ERROR(
-        portal->kept.Append({sql::Datum::String(row.name), sql::Datum::String(value),
-                             sql::Datum::String(row.description)}));
+        call.portal.kept.Append({sql::Datum::String(row.name), sql::Datum::String(value),
+                                 sql::Datum::String(row.description)}));
   }
   return {};
 }
 
-sql::SqlResult<std::optional<std::string>> Session::GetSetting(std::string_view name,
-                                                               bool missing_ok) {
+sql::SqlResult<std::optional<std::string>> SessionFunctions::GetSetting(std::string_view name,
+                                                                        bool missing_ok) {
   auto value = settings_.Show(name);
   if (value.ok()) return std::optional<std::string>(*value);
   if (missing_ok) return std::optional<std::string>();
   return value.status();
 }
 
-sql::SqlResult<std::string> Session::SetSetting(std::string_view name,
-                                                const std::optional<std::string>& value,
-                                                bool is_local) {
+sql::SqlResult<std::string> SessionFunctions::SetSetting(std::string_view name,
+                                                         const std::optional<std::string>& value,
+                                                         bool is_local) {
   env::HoldLoopLock();
-  SQL_RETURN_IF_ERROR(ChangeSetting(name, value, is_local));
+  SQL_RETURN_IF_ERROR(ChangeSetting(session_, name, value, is_local));
   return settings_.Show(name);
 }
 
-sql::SqlStatus Session::RunDiscard(const parser::DiscardStmt& stmt, Outcome* outcome) {
+sql::SqlStatus RunDiscard(const UtilityCall& call, const parser::DiscardStmt& stmt) {
+  const SessionParts& session = call.session;
   switch (stmt.what) {
     case parser::DiscardKind::kPlans:
-      outcome->tag = "DISCARD PLANS";  // plans are checked at each use
+      call.outcome.tag = "DISCARD PLANS";  // plans are checked at each use
       return {};
     case parser::DiscardKind::kTemporary:
-      outcome->tag = "DISCARD TEMP";
-      return block_.DiscardTemporary();
+      call.outcome.tag = "DISCARD TEMP";
+      return session.block.DiscardTemporary();
     case parser::DiscardKind::kSequences:
-      outcome->tag = "DISCARD SEQUENCES";
+      call.outcome.tag = "DISCARD SEQUENCES";
       break;
     case parser::DiscardKind::kAll:
-      outcome->tag = "DISCARD ALL";
+      call.outcome.tag = "DISCARD ALL";
       // Release 0.1 allowed it among other statements of one query, unlike PostgreSQL.
-      if (block_.state() != TransactionBlock::State::kImplicit) {
+      if (session.block.state() != TransactionBlock::State::kImplicit) {
         return {"25001", "DISCARD ALL cannot run inside a transaction block"};
       }
-      std::erase_if(portals_, [](const auto& entry) { return entry.second.cursor; });
-      std::erase_if(prepared_, [](const auto& entry) { return !entry.first.empty(); });
-      SQL_RETURN_IF_ERROR(SetSessionAuthorization(std::nullopt, /*local=*/false));
-      SQL_RETURN_IF_ERROR(SetRole(default_role_, /*local=*/false));
-      settings_.ResetAll();
-      locks_.UnlockAll();
-      Unlisten("");
-      SQL_RETURN_IF_ERROR(block_.DiscardTemporary());
+      SQL_RETURN_IF_ERROR(session.portals.DropAll());
+      session.prepared.DropNamed();
+      SQL_RETURN_IF_ERROR(session.role.SetSessionAuthorization(std::nullopt, /*local=*/false));
+      SQL_RETURN_IF_ERROR(session.role.SetRole(std::nullopt, /*local=*/false));
+      session.settings.ResetAll();
+      session.locks.UnlockAll();
+      Unlisten(session, "");
+      SQL_RETURN_IF_ERROR(session.block.DiscardTemporary());
       break;
   }
-  sequence_cache_.Clear();
-  sequence_values_.clear();
-  last_sequence_.reset();
+  session.sequences.Discard();
   return {};
 }
 

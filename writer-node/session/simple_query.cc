@@ -5,27 +5,28 @@
 #include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/replication/replication_session.h"
 #include "writer-node/session/session.h"
+#include "writer-node/session/utility.h"
 
 namespace borealis::session {
 
 void Session::FailStatement(const SqlStatus& status) {
-  DropUndonePortals();
+  portals_.FailUndone(block_.savepoints());
   // First: the error is sent in the encoding that the statement had.
   // In a block that was lost with its writer, portals and savepoints are missing for that reason.
-  ReportError(block_.lost() && cancel_ != CancelReason::kTerminate ? TransactionLost() : status);
+  ReportError(block_.lost() && !statement_.fatal() ? TransactionLost() : status);
   block_.Fail();
 }
 
 void Session::SimpleQuery(std::string_view borrowed) {
-  prepared_.erase("");
-  portals_.erase("");
+  prepared_.Drop("");
+  if (const SqlStatus status = portals_.Drop(""); !status.ok()) return FailStatement(status);
   std::string buffer;
   const auto converted = FromClient(settings_.client_encoding(), borrowed, &buffer);
   if (!converted.ok()) return FailStatement(converted.status());
   // COPY reads on, which ends the life of the message that the view points into.
   const SharedText text(*converted);
-  NoteQuery(text);
-  if (replication_connection_ && replication().RunCommand(text)) return;
+  activity_.NoteQuery(text);
+  if (client_.replication && replication().RunCommand(text)) return;
   several_statements_ = false;
   Portal cached;
   cached.query = manager_->plans().Find(text, {}, ScopeFor(*LatestCatalog()));
@@ -37,7 +38,7 @@ void Session::SimpleQuery(std::string_view borrowed) {
   if (!statements.ok()) return FailStatement(statements.status());
   if (statements->empty()) return connection_.out().EmptyQueryResponse();
   several_statements_ = statements->size() > 1;
-  for (size_t i = 0; i < statements->size() && !closed_; ++i) {
+  for (size_t i = 0; i < statements->size() && !output_.closed(); ++i) {
     Portal portal;
     portal.query = MakeQuery(text, std::move((*statements)[i].statement));
     portal.query->own_text = (*statements)[i].text;
@@ -50,19 +51,20 @@ sql::SqlStatus Session::DescribeSimpleStatement(Portal* portal, bool auto_commit
   const parser::Statement& statement = *portal->query->statement;
   if (IsPlanned(statement)) {
     SQL_RETURN_IF_ERROR(StartPlanned(portal, auto_commit));
-    if (PlanReturnsRows(*portal->plan)) SendPlanDescription(portal->query.get(), *portal->plan, {});
+    if (PlanReturnsRows(*portal->plan))
+      output_.SendPlanDescription(portal->query.get(), *portal->plan, {});
     return {};
   }
-  std::vector<planner::OutputColumn> columns;
-  SQL_ASSIGN_OR_RETURN(const bool rows, UtilityColumns(*portal->query, &columns));
-  if (!rows) return {};
+  SQL_ASSIGN_OR_RETURN(const AnswerColumns columns, DescribeUtility(parts_, *portal->query));
+  if (!columns) return {};
   std::vector<pgwire::Format> formats;
   if (statement.kind == parser::StatementKind::kFetch) {
-    SQL_ASSIGN_OR_RETURN(const Portal* cursor,
-                         FindCursor(static_cast<const parser::FetchStmt&>(statement).cursor));
+    SQL_ASSIGN_OR_RETURN(
+        const Portal* cursor,
+        portals_.FindCursor(static_cast<const parser::FetchStmt&>(statement).cursor));
     formats = cursor->formats;
   }
-  SendRowDescription(columns, columns.size(), formats);
+  output_.SendRowDescription(*columns, columns->size(), formats);
   return {};
 }
 
@@ -89,21 +91,21 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
   SqlStatus status = RunInTransaction(std::cref(work), auto_commit, &outcome);
   // The last statement is answered only once its transaction is decided.
   if (status.ok() && last && block_.state() == TransactionBlock::State::kImplicit) {
-    StopRuns();
+    portals_.StopRuns();
     const PooledSession::FinalCommit commit(pooled_.get(), PooledSession::FinalCommit::kComplete,
                                             outcome.tag);
     status = block_.CommitImplicit(StatementCatalog().get());
   }
-  status = Explain(std::move(status));
+  status = statement_.Explain(std::move(status));
   EndStatement();
-  LogIfSlow("query", several_statements_ ? portal->query->own_text : last_query_, status);
+  activity_.LogIfSlow("query", status, several_statements_ ? portal->query->own_text : "");
   if (!status.ok()) {
     FailStatement(status);
     return false;
   }
-  CountStatement(*portal->query, portal->literal_text, outcome);
+  activity_.CountStatement(*portal->query, portal->literal_text, role_.current(), outcome);
   connection_.out().CommandComplete(outcome.tag);
-  if (block_.state() == IdleState()) DropTransactionPortals();
+  if (block_.state() == IdleState()) portals_.DropOfTransaction();
   if (pooled_ != nullptr) pooled_->Report();
   return true;
 }

@@ -3,8 +3,8 @@
 
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/cluster_view.h"
+#include "writer-node/session/login.h"
 #include "writer-node/session/pooling/pooled_session.h"
-#include "writer-node/session/session.h"
 
 namespace borealis::session {
 namespace {
@@ -80,22 +80,23 @@ NamedValues StoredSettings(const catalog::DatabaseDescriptor& database,
 
 }  // namespace
 
-sql::SqlStatus Session::EnterDatabase(const catalog::CatalogSnapshot& snapshot,
-                                      const catalog::RoleDescriptor& role) {
+sql::SqlStatus EnterDatabase(const SessionParts& session, const catalog::CatalogSnapshot& snapshot,
+                             const catalog::RoleDescriptor& role) {
   // The limits count the sessions of all writers, this one included. As in PostgreSQL, two logins
   // at the same moment may both be refused.
   const auto exceeds = [&](int32_t limit, catalog::Oid catalog::ActivityRow::*field,
                            catalog::Oid oid) {
     if (limit < 0 || role.superuser) return false;
-    if (pooled_ != nullptr && pooled_->open().resume) return false;  // it was counted at its login
-    const auto sessions = manager_->cluster().Sessions();
+    const PooledSession* pooled = session.runner.pooled_session();
+    if (pooled != nullptr && pooled->open().resume) return false;  // it was counted at its login
+    const auto sessions = session.runner.manager().cluster().Sessions();
     return !sessions.ok() || std::ranges::count(*sessions, oid, field) > limit;
   };
   if (exceeds(role.connection_limit, &catalog::ActivityRow::role, role.oid)) {
-    return {"53300", "too many connections for role \"" + user_ + "\""};
+    return {"53300", "too many connections for role \"" + session.client.user + "\""};
   }
-  const std::string quoted = "\"" + database_ + "\"";
-  const catalog::DatabasePtr database = snapshot.FindDatabase(database_);
+  const std::string quoted = "\"" + session.client.database + "\"";
+  const catalog::DatabasePtr database = snapshot.FindDatabase(session.client.database);
   if (database == nullptr) return {"3D000", "database " + quoted + " does not exist"};
   if (!database->allow_connections) {
     return {"55000", "database " + quoted + " is not currently accepting connections"};
@@ -105,67 +106,71 @@ sql::SqlStatus Session::EnterDatabase(const catalog::CatalogSnapshot& snapshot,
     return catalog::PermissionDenied("database", quoted)
         .WithDetail("User does not have CONNECT privilege.");
   }
-  database_oid_ = database->oid;
-  if (exceeds(database->connection_limit, &catalog::ActivityRow::database_oid, database_oid_)) {
+  session.client.database_oid = database->oid;
+  if (exceeds(database->connection_limit, &catalog::ActivityRow::database_oid,
+              session.client.database_oid)) {
     return {"53300", "too many connections for database " + quoted};
   }
-  unicode_ = database->unicode;
-  locks_.set_database(database_oid_);
-  settings_.SetInternal(SettingId::kCollate, database->collate);
-  settings_.SetInternal(SettingId::kCtype, database->ctype);
+  session.client.unicode = database->unicode;
+  session.locks.set_database(session.client.database_oid);
+  session.settings.SetInternal(SettingId::kCollate, database->collate);
+  session.settings.SetInternal(SettingId::kCtype, database->ctype);
   return {};
 }
 
-void Session::ApplyServerSettings() {
-  const SessionOptions& options = manager_->options();
-  settings_.UseDefaults(manager_->defaults());
-  if (manager_->IsReadOnly(pid_)) {
-    settings_.SetInternal(SettingId::kInHotStandby, "on");
-    settings_.SetInternal(SettingId::kTransactionReadOnly, "on");
+void ApplyServerSettings(const SessionParts& session) {
+  const SessionOptions& options = session.runner.manager().options();
+  session.settings.UseDefaults(session.runner.manager().defaults());
+  if (session.runner.manager().IsReadOnly(session.client.pid)) {
+    session.settings.SetInternal(SettingId::kInHotStandby, "on");
+    session.settings.SetInternal(SettingId::kTransactionReadOnly, "on");
   }
-  settings_.SetInternal(SettingId::kServerVersion, ServerVersion());
-  settings_.SetInternal(SettingId::kWriter, options.writer_name);
-  settings_.SetInternal(SettingId::kSsl, options.tls != nullptr ? "on" : "off");
-  settings_.SetInternal(SettingId::kMaxConnections, std::to_string(options.connections_max));
-  settings_.SetInternal(SettingId::kMaxSlots, std::to_string(options.slots.slots_max));
-  settings_.SetInternal(SettingId::kMaxSlotKeepSize,
-                        std::to_string(options.slots.keep_bytes_max >> 10));
-  settings_.SetInternal(SettingId::kSessionAuthorization, user_, role_oid_);
+  session.settings.SetInternal(SettingId::kServerVersion,
+                               session.runner.functions().ServerVersion());
+  session.settings.SetInternal(SettingId::kWriter, options.writer_name);
+  session.settings.SetInternal(SettingId::kSsl, options.tls != nullptr ? "on" : "off");
+  session.settings.SetInternal(SettingId::kMaxConnections, std::to_string(options.connections_max));
+  session.settings.SetInternal(SettingId::kMaxSlots, std::to_string(options.slots.slots_max));
+  session.settings.SetInternal(SettingId::kMaxSlotKeepSize,
+                               std::to_string(options.slots.keep_bytes_max >> 10));
+  session.settings.SetInternal(SettingId::kSessionAuthorization, session.client.user,
+                               session.client.login_role);
 }
 
-sql::SqlStatus Session::ApplyFirstSettings(const catalog::CatalogSnapshot& snapshot,
-                                           const catalog::RoleDescriptor& role,
-                                           const pgwire::StartupPacket& packet) {
-  ApplyServerSettings();
+sql::SqlStatus ApplyFirstSettings(const SessionParts& session,
+                                  const catalog::CatalogSnapshot& snapshot,
+                                  const catalog::RoleDescriptor& role,
+                                  const pgwire::StartupPacket& packet) {
+  ApplyServerSettings(session);
   for (const auto& [name, value] : packet.parameters) {
-    replication_connection_ |= name == "replication" && value == "database";
+    session.client.replication |= name == "replication" && value == "database";
   }
-  if (replication_connection_ && !role.superuser && !role.replication) {
+  if (session.client.replication && !role.superuser && !role.replication) {
     return {"42501", "must be superuser or replication role to start walsender"};
   }
-  const auto apply = [this](const catalog::NamedValue& setting) {
+  const auto apply = [&session](const catalog::NamedValue& setting) {
     if (FoldSettingText(setting.name) != "role")
-      return settings_.SetAtStartup(setting.name, setting.value);
-    SqlStatus status = SetRole(setting.value, /*local=*/false);
-    if (status.ok()) default_role_ = setting.value;
+      return session.settings.SetAtStartup(setting.name, setting.value);
+    sql::SqlStatus status = session.role.SetRole(setting.value, /*local=*/false);
+    if (status.ok()) session.role.set_default_role(setting.value);
     return status;
   };
   // Privileges were checked when these were stored. One that is no longer valid locks nobody out.
   for (const catalog::NamedValue& setting :
-       StoredSettings(*snapshot.FindDatabaseByOid(database_oid_), role)) {
-    settings_.SetInternal(SettingId::kIsSuperuser, "on");
-    if (const SqlStatus status = apply(setting); !status.ok()) {
-      Notify(sql::NoticeLevel::kWarning, status.error());
+       StoredSettings(*snapshot.FindDatabaseByOid(session.client.database_oid), role)) {
+    session.settings.SetInternal(SettingId::kIsSuperuser, "on");
+    if (const sql::SqlStatus status = apply(setting); !status.ok()) {
+      session.runner.functions().Notify(sql::NoticeLevel::kWarning, status.error());
     }
   }
-  settings_.EndTransaction(/*committed=*/true);
-  const bool superuser = catalog::RoleAccess(snapshot, current_role()).superuser();
-  settings_.SetInternal(SettingId::kIsSuperuser, superuser ? "on" : "off");
+  session.settings.EndTransaction(/*committed=*/true);
+  const bool superuser = catalog::RoleAccess(snapshot, session.role.current()).superuser();
+  session.settings.SetInternal(SettingId::kIsSuperuser, superuser ? "on" : "off");
   SQL_ASSIGN_OR_RETURN(const NamedValues requested, RequestedSettings(packet));
   for (const catalog::NamedValue& setting : requested) SQL_RETURN_IF_ERROR(apply(setting));
-  settings_.EndTransaction(/*committed=*/true);
-  settings_.SetInternal(SettingId::kTransactionIsolation,
-                        settings_.Text(SettingId::kDefaultTransactionIsolation));
+  session.settings.EndTransaction(/*committed=*/true);
+  session.settings.SetInternal(SettingId::kTransactionIsolation,
+                               session.settings.Text(SettingId::kDefaultTransactionIsolation));
   return {};
 }
 

@@ -1,6 +1,5 @@
 // Running one statement in its transaction; running it again when it lost.
 #include "common/env/loop_lock.h"
-#include "writer-node/executor/give_way.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/ddl_host.h"
 #include "writer-node/session/errors.h"
@@ -25,35 +24,15 @@ env::Duration PauseCap(int attempt) {
 }  // namespace
 
 void Session::BeginStatement() {
-  running_ = true;
-  state_changed_ = services_.loop->clock().Wall();
-  cancel_ = terminate_ ? CancelReason::kTerminate : CancelReason::kNone;
-  statement_started_ = state_changed_;
-  statement_began_ = services_.loop->clock().Monotonic();
   locks_.BeginStatement();
   code_->BeginClientStatement();
-  const int64_t limit = settings_.Int(SettingId::kStatementTimeout);
-  if (limit == 0) return;
-  timeout_timer_ = services_.loop->RunAfter(std::chrono::milliseconds(limit), [this] {
-    timeout_timer_ = env::TimerId::kNone;
-    if (!running_ || cancel_ != CancelReason::kNone) return;
-    cancel_ = CancelReason::kTimeout;
-    cancel_event_.NotifyAll();
-    if (block_.txn() != nullptr) block_.txn()->Cancel();
-  });
+  statement_.Begin(std::chrono::milliseconds(settings_.Int(SettingId::kStatementTimeout)));
 }
 
 void Session::EndStatement() {
-  sequence_cache_.EndStatement();
-  running_ = false;
-  // The next simple query may be planned before it begins.
-  if (cancel_ != CancelReason::kTerminate) cancel_ = CancelReason::kNone;
-  written_tables_.clear();
+  sequences_.EndStatement();
   block_.EndStatement();
-  const env::Duration took = services_.loop->clock().Monotonic() - statement_began_;
-  state_changed_ = statement_started_ + took;
-  if (timeout_timer_ != env::TimerId::kNone) services_.loop->Cancel(timeout_timer_);
-  timeout_timer_ = env::TimerId::kNone;
+  const env::Duration took = statement_.End();
   statement_catalog_ = nullptr;  // an idle session would keep it from going
   SessionMetrics& metrics = manager_->metrics();
   metrics.statements.Add();
@@ -64,38 +43,18 @@ void Session::EndStatement() {
   metrics.statement_micros.Record(static_cast<uint64_t>(took.count()));
 }
 
-// Long computations call this. Timers and cancel requests run only if they let the loop turn.
-sql::SqlStatus Session::CheckCancel() {
-  executor::GiveWay();
-  if (const Status room = services_.txns->workspace()->CheckMemory(0); !room.ok()) {
-    return sql::SqlStatus("53200", "out of memory").WithDetail(room.message());
-  }
-  return CancelStatus();
+catalog::SnapshotPtr Session::StatementCatalog() {
+  return statement_catalog_ != nullptr ? statement_catalog_ : LatestCatalog();
 }
 
-sql::SqlStatus Session::CancelStatus() const {
-  switch (cancel_) {
-    case CancelReason::kNone:
-      return {};
-    case CancelReason::kUser:
-      return {"57014", "canceling statement due to user request"};
-    case CancelReason::kTimeout:
-      return {"57014", "canceling statement due to statement timeout"};
-    case CancelReason::kTerminate:
-      return TerminationReason();
-  }
-  return {};
-}
-
-sql::SqlStatus Session::Explain(SqlStatus status) const {
-  if (status.ok() || status.sqlstate() != "57014") return status;
-  SqlStatus why = CancelStatus();
-  return why.ok() ? status : why;
-}
-
-sql::HistoryAccess* Session::History() {
+// The newest catalog at hand may lack what another writer has just acknowledged. Without a quorum
+// it has to do.
+catalog::SnapshotPtr Session::LookupCatalog() {
   env::HoldLoopLock();
-  return &Hooks<HistorySession>();
+  if (block_.txn() != nullptr && block_.txn()->active()) {
+    if (auto exact = ExactCatalog(); exact.ok()) return *std::move(exact);
+  }
+  return StatementCatalog();
 }
 
 sql::SqlStatus Session::RunInTransaction(const Work& work, bool auto_commit, Outcome* outcome) {
@@ -111,7 +70,7 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
   pgwire::Encoder& out = connection_.out();
   const size_t mark = out.size();
   const uint64_t sent = connection_.bytes_sent();
-  env::MonotonicTime began = statement_began_;
+  env::MonotonicTime began = statement_.began();
   for (int attempt = 0;; ++attempt) {
     *outcome = {};
     SQL_RETURN_IF_ERROR(block_.StartImplicit());
@@ -119,7 +78,7 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
     SqlStatus status = work(outcome);
     // Whoever has waited long for a row has not lost often.
     if (block_.txn() != nullptr) began += block_.txn()->lock_wait();
-    StopRuns();
+    portals_.StopRuns();
     // The work may have ended the transaction itself, or opened a block.
     if (status.ok()) {
       using Final = PooledSession::FinalCommit;
@@ -155,14 +114,13 @@ sql::SqlStatus Session::CatchUp() {
 }
 
 bool Session::BackOff(int attempt, env::MonotonicTime began) {
-  if (attempt >= settings_.Int(SettingId::kRetriesMax) || cancel_ != CancelReason::kNone)
-    return false;
+  if (attempt >= settings_.Int(SettingId::kRetriesMax) || statement_.cancelled()) return false;
   if (services_.loop->clock().Monotonic() - began > kRetryTimeMax) return false;
   manager_->metrics().retries.Add();
   const auto cap = static_cast<uint64_t>(PauseCap(attempt).count());
   const env::Duration pause(static_cast<int64_t>(services_.random->Uniform(cap) + 1));
   // Either the time is over, or the statement was cancelled.
-  return cancel_event_.WaitFor(pause).code() == Code::kDeadlineExceeded;
+  return statement_.event().WaitFor(pause).code() == Code::kDeadlineExceeded;
 }
 
 sql::SqlStatus Session::RunPortal(Portal* portal, int64_t limit, bool auto_commit,
@@ -173,7 +131,7 @@ sql::SqlStatus Session::RunPortal(Portal* portal, int64_t limit, bool auto_commi
   }
   if (IsPlanned(*portal->query->statement)) {
     SQL_RETURN_IF_ERROR(block_.CheckUsable());
-    return RunPlanned(portal, limit, auto_commit, outcome);
+    return RunPlanned(portal, limit, auto_commit, outcome, nullptr);
   }
   if (!portal->done) {
     SQL_RETURN_IF_ERROR(RunUtility(portal, auto_commit, outcome));
@@ -188,33 +146,11 @@ sql::SqlStatus Session::RunPortal(Portal* portal, int64_t limit, bool auto_commi
       return {};
     }
     SQL_ASSIGN_OR_RETURN(const sql::Row* const row, portal->kept.Next());
-    SQL_RETURN_IF_ERROR(SendRow(*portal, portal->formats, *row));
+    SQL_RETURN_IF_ERROR(output_.SendRow(*portal, portal->formats, *row, Io()));
     ++count;
   }
   outcome->tag = portal->tag;
   return {};
-}
-
-void Session::StopRuns() {
-  for (auto& [name, portal] : portals_) {
-    if (portal.hold) continue;
-    portal.run.reset();
-    portal.done = portal.done || portal.started;
-  }
-}
-
-void Session::DropTransactionPortals(const Portal* running) {
-  std::erase_if(portals_, [&](const auto& entry) {
-    return &entry.second != running && !entry.second.committed;
-  });
-}
-
-void Session::DropUndonePortals(const Portal* running) {
-  std::erase_if(portals_, [&](const auto& entry) {
-    const Portal& portal = entry.second;
-    if (portal.committed) return false;
-    return &portal != running && (portal.pulling || portal.savepoints >= block_.savepoints());
-  });
 }
 
 }  // namespace borealis::session

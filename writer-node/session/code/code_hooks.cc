@@ -78,14 +78,14 @@ sql::SqlStatus CodeSession::CheckLogin(const catalog::CatalogSnapshot& catalog,
                                        const std::string& application) {
   // Superusers can always log in, to repair a hook. The operator must not be locked out either.
   if (role.superuser || role.name == "borealis_operator" ||
-      catalog.ForDatabase(session_.database_oid_)->FindExtension("pg_tle") == nullptr)
+      catalog.ForDatabase(session_.client_.database_oid)->FindExtension("pg_tle") == nullptr)
     return {};
   const std::string peer = session_.connection_.peer_address();
   const std::string arguments =
       "ROW(false, " + sql::QuoteLiteral(peer.substr(0, peer.rfind(':'))) + ", '', 0, 0, " +
-      sql::QuoteLiteral(session_.database_) + ", " + sql::QuoteLiteral(role.name) + ", " +
+      sql::QuoteLiteral(session_.client_.database) + ", " + sql::QuoteLiteral(role.name) + ", " +
       sql::QuoteLiteral(application) + ")::pgtle.clientauth_port_subset, 0";
-  const auto work = [&](Session::Outcome*) -> sql::SqlStatus {
+  const auto work = [&](Outcome*) -> sql::SqlStatus {
     SQL_RETURN_IF_ERROR(session_.ExactCatalog().status());
     return RunHooks("clientauth", arguments, [](const sql::Datum& answer) {
       return answer.is_null() || answer.string_value().empty()
@@ -99,7 +99,7 @@ sql::SqlStatus CodeSession::CheckLogin(const catalog::CatalogSnapshot& catalog,
   SQL_RETURN_IF_ERROR(settings.SetText("statement_timeout", kLoginHookTimeout, /*local=*/false));
   session_.BeginStatement();
   settings.RollbackTo(mark);
-  Session::Outcome outcome;
+  Outcome outcome;
   sql::SqlStatus status = session_.RunInTransaction(work, /*auto_commit=*/true, &outcome);
   session_.EndStatement();
   return status;

@@ -8,6 +8,7 @@
 #include "writer-node/executor/deferred.h"
 #include "writer-node/executor/deferred_triggers.h"
 #include "writer-node/session/access/plan_privileges.h"
+#include "writer-node/session/utility.h"
 #include "writer-node/txn/nested_statement.h"
 
 namespace borealis::session {
@@ -19,15 +20,6 @@ constexpr env::Duration kNoticeDelayMax = std::chrono::seconds(1);
 constexpr size_t kKnownScopesMax = 16;
 
 }  // namespace
-
-sql::RoutineRunner* Session::Routines() {
-  return &code_->runtime();
-}
-
-sql::SqlStatus Session::DumpExtensionTable(uint32_t table, std::string_view condition) {
-  env::HoldLoopLock();
-  return code_->DumpExtensionTable(table, condition);
-}
 
 void CodeSession::BeginClientStatement() {
   has_committed_ = outdated_ = false;
@@ -47,8 +39,7 @@ void CodeSession::SendNotice(const std::function<void()>& send) {
   unsent_notices_.push_back(connection.out().size());
   send();
   if (!runtime_.running()) return;
-  const bool slow =
-      session_.services_.loop->clock().Monotonic() - session_.statement_began_ > kNoticeDelayMax;
+  const bool slow = session_.statement_.Elapsed() > kNoticeDelayMax;
   if (!(slow && readers.empty() ? connection.Flush() : connection.FlushIfLarge()).ok())
     session_.Terminate();
 }
@@ -113,7 +104,7 @@ std::unique_ptr<executor::RowStore> CodeSession::NewRowStore() {
 
 sql::SqlStatus CodeSession::Nest(bool keeps_snapshot, const plpgsql::Work& work) {
   env::HoldLoopLock();
-  const size_t written_tables = session_.written_tables_.size();
+  const size_t written_tables = session_.sequences_.MarkWrittenTables();
   sql::SqlStatus status;
   {
     const txn::NestedStatement nested(session_.txn(), keeps_snapshot);
@@ -121,7 +112,7 @@ sql::SqlStatus CodeSession::Nest(bool keeps_snapshot, const plpgsql::Work& work)
     status = work();
     --depth_;
   }
-  session_.written_tables_.resize(written_tables);
+  session_.sequences_.ForgetWrittenTables(written_tables);
   return status;
 }
 
@@ -142,13 +133,14 @@ sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
   for (const catalog::NamedValue& setting : routine.settings) {
     const sql::SqlResult<std::string> outer = settings.Show(setting.name);
     outer_values.push_back(outer.ok() ? *outer : "");
-    if (status.ok()) status = session_.ChangeSetting(setting.name, setting.value, /*local=*/true);
+    if (status.ok())
+      status = ChangeSetting(session_.parts_, setting.name, setting.value, /*local=*/true);
   }
   const Settings::Mark after = settings.SetMark();
-  const catalog::Oid outer_role = session_.nested_role_;
-  if (routine.security_definer) session_.nested_role_ = routine.owner;
-  if (status.ok()) status = work();
-  session_.nested_role_ = outer_role;
+  if (status.ok()) {
+    const CurrentRole::Imposed role(&session_.role_, routine.security_definer ? routine.owner : 0);
+    status = work();
+  }
 
   // Going back leaves no entries for undo behind, however often the function is called. It is not
   // possible if the function has changed other settings, which stay changed.
@@ -158,7 +150,7 @@ sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
   }
   for (size_t i = 0; i < outer_values.size(); ++i) {
     SQL_RETURN_IF_ERROR(
-        session_.ChangeSetting(routine.settings[i].name, outer_values[i], /*local=*/true));
+        ChangeSetting(session_.parts_, routine.settings[i].name, outer_values[i], /*local=*/true));
   }
   return {};
 }
@@ -166,28 +158,17 @@ sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
 sql::SqlStatus CodeSession::InSubtransaction(const plpgsql::Work& work) {
   env::HoldLoopLock();
   TransactionBlock& block = session_.block_;
-  const size_t level = block.savepoints();
   SQL_RETURN_IF_ERROR(block.BeginSubtransaction());
   sql::SqlStatus status = work();
   block.EndSubtransaction(status.ok());
-  if (!status.ok()) {
-    std::erase_if(session_.portals_, [level](const auto& entry) {
-      return entry.second.savepoints > level && !entry.second.committed;
-    });
-    if (block.has_ddl()) SQL_RETURN_IF_ERROR(session_.ExactCatalog().status());
-  }
-  for (auto& [name, portal] : session_.portals_)
-    portal.savepoints = std::min(portal.savepoints, level);
+  if (!status.ok() && block.has_ddl()) SQL_RETURN_IF_ERROR(session_.ExactCatalog().status());
   return status;
 }
 
 sql::SqlStatus CodeSession::EndTransaction(bool commit, bool chain) {
   env::HoldLoopLock();
-  SQL_RETURN_IF_ERROR(session_.CancelStatus());
-  sql::SqlStatus status = session_.block_.StartNext(commit, chain, Catalog().get());
-  std::erase_if(session_.portals_,
-                [](const auto& entry) { return entry.second.cursor && !entry.second.committed; });
-  SQL_RETURN_IF_ERROR(std::move(status));
+  SQL_RETURN_IF_ERROR(session_.statement_.CancelStatus());
+  SQL_RETURN_IF_ERROR(session_.block_.StartNext(commit, chain, Catalog().get()));
   if (commit) {
     has_committed_ = true;
     session_.manager_->metrics().commits.Add();

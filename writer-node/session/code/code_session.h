@@ -82,6 +82,7 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
   sql::SqlStatus FetchCursor(const std::string& name, parser::FetchDirection direction,
                              int64_t count, plpgsql::QueryResult* result,
                              const plpgsql::RowSink& sink) override;
+  void UnpinCursor(const std::string& name) override;
   sql::SqlStatus CloseCursor(const std::string& name) override;
   sql::SqlResult<sql::Datum> CursorKey(const std::string& name, uint32_t table, uint32_t index,
                                        size_t column) override;

@@ -13,6 +13,7 @@
 #include "writer-node/planner/describe.h"
 #include "writer-node/session/access/statements.h"
 #include "writer-node/session/code/code_session.h"
+#include "writer-node/session/utility.h"
 
 namespace borealis::session {
 namespace {
@@ -76,15 +77,11 @@ SqlStatus CheckNestable(const parser::Statement& statement) {
   return {};
 }
 
-SqlStatus CursorIsRunning(const std::string& name) {
-  return {"24000", "cursor \"" + name + "\" is in use by a statement that is running"};
-}
-
 }  // namespace
 
 SqlStatus CodeSession::RunForClient(Portal* portal, std::string* tag) {
   *tag = portal->query->statement->kind == StatementKind::kDo ? "DO" : "CALL";
-  SQL_RETURN_IF_ERROR(session_.KeepStreamingPortals(portal));
+  SQL_RETURN_IF_ERROR(session_.portals_.KeepStreaming());
   session_.block_.set_has_queried();
   return RunCode(portal, /*atomic=*/!session_.RequireOwnTransaction(*tag).ok());
 }
@@ -211,8 +208,9 @@ SqlStatus CodeSession::RunPortal(Portal* portal, plpgsql::QueryResult* result,
   if (IsPlanned(statement)) return RunPlanned(portal, result, sink);
   if (statement.kind == StatementKind::kExecute) {
     SQL_ASSIGN_OR_RETURN(
-        Portal inner, session_.PortalForExecute(static_cast<const parser::ExecuteStmt&>(statement),
-                                                portal->query->text));
+        Portal inner,
+        PortalForExecute(session_.parts_, static_cast<const parser::ExecuteStmt&>(statement),
+                         portal->query->text));
     return RunPlanned(&inner, result, sink);
   }
   if (statement.kind == StatementKind::kFetch) {
@@ -261,24 +259,17 @@ SqlStatus CodeSession::RunPlanned(Portal* portal, plpgsql::QueryResult* result,
 SqlStatus CodeSession::RunUtility(Portal* portal) {
   const parser::Statement& statement = *portal->query->statement;
   SQL_RETURN_IF_ERROR(CheckNestable(statement));
-  for (const auto& [name, cursor] : session_.portals_) {
-    if (statement.kind != StatementKind::kCloseCursor || (!cursor.pulling && cursor.started))
-      continue;
-    const std::string& closed = static_cast<const parser::CloseCursorStmt&>(statement).name;
-    if (cursor.cursor && (closed.empty() || closed == name)) return CursorIsRunning(name);
-  }
   // To its statements, a function is like a query string of several: there is a transaction block.
   const bool several = std::exchange(session_.several_statements_, true);
   const Portal* const ddl_portal = session_.ddl_portal_;
-  Session::Outcome outcome;
+  Outcome outcome;
   SqlStatus status = session_.RunUtility(portal, /*auto_commit=*/false, &outcome);
   session_.ddl_portal_ = ddl_portal;
   session_.several_statements_ = several;
   SQL_RETURN_IF_ERROR(std::move(status));
   portal->tag = std::move(outcome.tag);
   // A cursor cannot read on after this statement, whose snapshot ends with it.
-  if (statement.kind == StatementKind::kDeclareCursor)
-    return session_.KeepStreamingPortals(nullptr);
+  if (statement.kind == StatementKind::kDeclareCursor) return session_.portals_.KeepStreaming();
   return binder::IsDdl(statement) ? CheckTablesInUse() : SqlStatus();
 }
 
@@ -322,63 +313,64 @@ SqlStatus CodeSession::OpenCursor(const plpgsql::QueryRun& run,
   cursor.query = use.query();
   cursor.params = run.values;
   cursor.cursor = true;
-  // It takes all its rows now, since it may be read after this statement's snapshot has ended.
-  plpgsql::QueryResult result;
+  cursor.pinned = options.pinned;
+  cursor.created = session_.functions_.StatementTimestamp();
   const SpillPolicy policy = session_.Spilling();
-  SQL_RETURN_IF_ERROR(Nest(run.read_only, [&] {
-    return RunPlanned(&cursor, &result, [&](sql::Row* row) -> sql::SqlResult<bool> {
-      SQL_RETURN_IF_ERROR(cursor.kept.Append(std::move(*row), policy));
-      return true;
-    });
-  }));
-  if (!result.returns_rows)
-    return {"42P11", "cannot open " + std::string(planner::CommandName(result.plan->command)) +
-                         " query as cursor"};
-  if (session_.portals_.contains(*name))
-    return {"42P03", "cursor \"" + *name + "\" already in use"};
-  if (session_.portals_.size() >= Session::kPortalsMax) return {"53000", "too many portals"};
-  cursor.hold = cursor.committed = options.pinned;
-  cursor.created = session_.StatementTimestamp();
   cursor.position = CursorPosition(!options.scroll   ? Scroll::kWhileSmall
                                    : *options.scroll ? Scroll::kAlways
                                                      : Scroll::kNever,
                                    policy);
-  session_.portals_[*name] = std::move(cursor);
-  return {};
+  if (session_.portals_.Find(*name) != nullptr)
+    return {"42P03", "cursor \"" + *name + "\" already in use"};
+  SQL_ASSIGN_OR_RETURN(Portal* const added, session_.portals_.Add(*name, std::move(cursor)));
+  // It takes all its rows now, since it may be read after this statement's snapshot has ended.
+  plpgsql::QueryResult result;
+  const auto keep = [&](sql::Row* row) -> sql::SqlResult<bool> {
+    SQL_RETURN_IF_ERROR(added->kept.Append(std::move(*row), policy));
+    return true;
+  };
+  SqlStatus status = Portals::Run(
+      added, [&] { return Nest(run.read_only, [&] { return RunPlanned(added, &result, keep); }); });
+  if (status.ok() && !result.returns_rows)
+    status = {"42P11", "cannot open " + std::string(planner::CommandName(result.plan->command)) +
+                           " query as cursor"};
+  if (status.ok()) return {};
+  UnpinCursor(*name);
+  SQL_RETURN_IF_ERROR(session_.portals_.Drop(*name));
+  return status;
 }
 
 SqlStatus CodeSession::FetchCursor(const std::string& name, parser::FetchDirection direction,
                                    int64_t count, plpgsql::QueryResult* result,
                                    const plpgsql::RowSink& sink) {
   env::HoldLoopLock();
-  SQL_ASSIGN_OR_RETURN(Portal* const cursor, session_.FindCursor(name));
-  if (cursor->pulling) return CursorIsRunning(name);
+  SQL_ASSIGN_OR_RETURN(Portal* const cursor, session_.portals_.FindForFetch(name));
   SetResultPlan(cursor->plan, result);
-  const auto source = [&](sql::Row* row) { return session_.NextRow(cursor, row); };
   const auto take = [&](sql::Row row) {
     row.resize(result->columns.size());
     ++result->count;
     return sink(&row).status();
   };
-  cursor->pulling = true;
-  const sql::SqlResult<int64_t> moved = cursor->position.Fetch(direction, count, source, take);
-  cursor->pulling = false;
-  return moved.status();
+  return Portals::Fetch(cursor, direction, count, take).status();
+}
+
+void CodeSession::UnpinCursor(const std::string& name) {
+  env::HoldLoopLock();
+  if (Portal* const cursor = session_.portals_.Find(name)) cursor->pinned = false;
 }
 
 SqlStatus CodeSession::CloseCursor(const std::string& name) {
   env::HoldLoopLock();
-  SQL_ASSIGN_OR_RETURN(const Portal* const cursor, session_.FindCursor(name));
-  if (cursor->pulling) return CursorIsRunning(name);
-  session_.portals_.erase(name);
-  return {};
+  SQL_RETURN_IF_ERROR(session_.portals_.FindCursor(name).status());
+  return session_.portals_.Drop(name);
 }
 
 sql::SqlResult<sql::Datum> CodeSession::CursorKey(const std::string& name, uint32_t table,
                                                   uint32_t index, size_t column) {
   env::HoldLoopLock();
-  SQL_ASSIGN_OR_RETURN(Portal* const cursor, session_.FindCursor(name));
-  if (cursor->pulling) return CursorIsRunning(name);
+  SQL_ASSIGN_OR_RETURN(Portal* const cursor, session_.portals_.FindCursor(name));
+  if (cursor->state != Portal::State::kReady || cursor->plan == nullptr)
+    return SqlStatus("24000", "cursor \"" + name + "\" is not positioned on a row");
   const std::vector<binder::CursorKey>& keys = cursor->plan->cursor_keys;
   const auto key = std::ranges::find(keys, table, &binder::CursorKey::table);
   if (std::ranges::count(keys, table, &binder::CursorKey::table) != 1 || key->index != index) {

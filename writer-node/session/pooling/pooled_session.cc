@@ -26,6 +26,7 @@ PooledSession::PooledSession(Session* session, ProxiedStream* stream)
       stream_(*stream),
       state_(session, {stream->proxy(), stream->open().client_id, stream->open().user}) {
   stream_.set_on_event([this](ProxiedStream::Event event) { OnEvent(event); });
+  session_.prepared_.Watch([this](const std::string& name) { state_.PreparedChanged(name); });
 }
 
 PooledSession::~PooledSession() {
@@ -36,13 +37,13 @@ void PooledSession::OnEvent(ProxiedStream::Event event) {
   switch (event) {
     case ProxiedStream::Event::kReceipt:
       has_receipt_ = true;
-      return session_.cancel_event_.NotifyAll();
+      return session_.statement_.event().NotifyAll();
     case ProxiedStream::Event::kCancel:
       return session_.CancelStatement();
     case ProxiedStream::Event::kAbandoned:
       // It can never commit again, and its locks would hold up the client's next attempt.
       session_.Terminate();
-      return session_.cancel_event_.NotifyAll();
+      return session_.statement_.event().NotifyAll();
   }
 }
 
@@ -53,7 +54,7 @@ bool PooledSession::HasCancelKey(int32_t pid, int32_t secret) const {
 void PooledSession::Begin(const catalog::RoleDescriptor& role) {
   state_.set_verifier(role.scram_verifier);
   session_.block_.set_commit_gate(this);
-  if (session_.slot_taken_) stream_.set_holds_slot();
+  if (session_.client_.has_slot) stream_.set_holds_slot();
 }
 
 sql::SqlStatus PooledSession::LoggedIn(const catalog::RoleDescriptor& role,
@@ -61,8 +62,9 @@ sql::SqlStatus PooledSession::LoggedIn(const catalog::RoleDescriptor& role,
   for (const auto& [name, value] : packet.parameters) {
     if (name == "replication") replication_ = ParseSettingBool(value).value_or(true);
   }
-  if (replication_ && !session_.slot_taken_) return {"53300", "sorry, too many clients already"};
-  cancel_key_ = pooling::CancelKey(session_.pid_, session_.secret_);
+  if (replication_ && !session_.client_.has_slot)
+    return {"53300", "sorry, too many clients already"};
+  cancel_key_ = pooling::CancelKey(session_.client_.pid, session_.client_.secret);
   Begin(role);
   return {};
 }
@@ -73,7 +75,7 @@ pooling::Progress PooledSession::CurrentProgress(bool committing) {
   progress.intents = intents_;
   progress.committed_upto = committed_upto_;
   progress.committed = committed_;
-  progress.must_leave = !session_.slot_taken_;
+  progress.must_leave = !session_.client_.has_slot;
   progress.block = session_.block_.PackModes();
   progress.pin = replication_ ? "a replication connection" : state_.Pin(committing);
   return progress;
@@ -131,8 +133,9 @@ Status PooledSession::BeforeCommit(const TxnId& txn) {
   has_receipt_ = false;
   stream_.Write(std::move(note));
   while (!has_receipt_) {
-    if (stream_.closed() || session_.terminate_) return Cancelled("the session has ended");
-    RETURN_IF_ERROR(session_.cancel_event_.Wait());
+    if (stream_.closed() || session_.statement_.terminating())
+      return Cancelled("the session has ended");
+    RETURN_IF_ERROR(session_.statement_.event().Wait());
   }
   return Status::Ok();
 }

@@ -48,7 +48,6 @@ class PooledSession final : public txn::CommitGate {
   ~PooledSession() override;
 
   const pooling::Open& open() const { return stream_.open(); }
-  SessionState& state() { return state_; }
   bool HasCancelKey(int32_t pid, int32_t secret) const;
 
   // ---- resume.cc

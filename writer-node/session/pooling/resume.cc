@@ -1,4 +1,5 @@
 // Resumes a proxy's session from its token and saved state, in place of a login.
+#include "writer-node/session/login.h"
 #include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
 
@@ -14,16 +15,17 @@ constexpr std::chrono::milliseconds kResumeCatalogTimeout{2000};
 sql::SqlStatus PooledSession::Readmit(const catalog::CatalogSnapshot& catalog,
                                       const catalog::RoleDescriptor& role,
                                       const TokenContents& token) {
-  if (!role.can_login || (role.valid_until && *role.valid_until < session_.ClockTimestamp())) {
+  if (!role.can_login ||
+      (role.valid_until && *role.valid_until < session_.functions_.ClockTimestamp())) {
     return {"28000", "role \"" + role.name + "\" is no longer permitted to log in"};
   }
   const catalog::DatabasePtr database = catalog.FindDatabaseByOid(token.database);
   if (database == nullptr) return {"3D000", "the session's database has been dropped"};
-  session_.user_ = role.name;
-  session_.role_oid_ = role.oid;
-  session_.database_ = database->name;
-  SQL_RETURN_IF_ERROR(session_.EnterDatabase(catalog, role));
-  session_.ApplyServerSettings();
+  session_.client_.user = role.name;
+  session_.client_.login_role = role.oid;
+  session_.client_.database = database->name;
+  SQL_RETURN_IF_ERROR(EnterDatabase(session_.parts_, catalog, role));
+  ApplyServerSettings(session_.parts_);
   SQL_RETURN_IF_ERROR(state_.Restore(token, open().state));
   Settings& settings = session_.settings_;
   settings.SetInternal(SettingId::kTransactionIsolation,
@@ -50,26 +52,28 @@ bool PooledSession::Resume() {
       VerifyToken(SessionState::TokenOf(open().state), state_.bearer(),
                   session_.manager_->mock_secret(), **catalog);
   if (!token.ok()) {
-    return session_.Refuse(
-        sql::SqlStatus("28000", "the session of user \"" + open().user + "\" cannot be resumed")
-            .WithDetail("The role was dropped or its password has changed since the login.")
-            .WithHint("Connect again."));
+    return Login(session_.parts_)
+        .Refuse(
+            sql::SqlStatus("28000", "the session of user \"" + open().user + "\" cannot be resumed")
+                .WithDetail("The role was dropped or its password has changed since the login.")
+                .WithHint("Connect again."));
   }
   const catalog::RolePtr role = (*catalog)->FindRoleByOid(token->role);
-  if (session_.terminate_ || !session_.manager_->TakeSlot(role->superuser)) return false;
-  session_.slot_taken_ = true;
+  if (session_.statement_.terminating() || !session_.manager_->TakeSlot(role->superuser))
+    return false;
+  session_.client_.has_slot = true;
   Begin(*role);
   // With borealis.read_consistency = local, it still sees all that it has written or read.
   session_.block_.ReadAtLeast(*version);
   if (const sql::SqlStatus status = Readmit(**catalog, *role, *token); !status.ok()) {
-    return session_.Refuse(status);
+    return Login(session_.parts_).Refuse(status);
   }
   stream_.open().state = {};
   cancel_key_ = open().cancel_key;
   session_.connection_.set_logged_in();
   session_.idle_since_ = services.loop->clock().Monotonic();
   // The client may last have been told values that a lost transaction had set.
-  session_.ReportSettings();
+  session_.output_.ReportSettings();
   ReportReady();
   return session_.connection_.Flush().ok();
 }

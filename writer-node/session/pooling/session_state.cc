@@ -89,18 +89,12 @@ void SessionState::AppendChanges(Bytes* notes) {
   }
   for (const std::string& name : changed_prepared_) AppendPrepared(notes, name);
   changed_prepared_.clear();
-  // Additions are always announced, so a difference in number means that some were removed.
-  const auto& present = session_.prepared_;
-  for (auto it = prepared_.begin(); prepared_.size() > present.size() && it != prepared_.end();) {
-    const std::string name = (it++)->first;
-    if (!present.contains(name)) AppendPrepared(notes, name);
-  }
 }
 
 void SessionState::AppendToken(Bytes* notes, Bytes settings) const {
   if (settings.size() > kMovedSettingsBytesMax) return;  // the session is pinned
-  const TokenContents contents{session_.role_oid_, session_.database_oid_, session_.default_role_,
-                               std::move(settings)};
+  const TokenContents contents{session_.client_.login_role, session_.client_.database_oid,
+                               session_.role_.default_role(), std::move(settings)};
   const Bytes token = SignToken(contents, bearer_, session_.manager_->mock_secret(), verifier_);
   pooling::AppendNote(notes, pooling::StateItem{kTokenItem, token});
 }
@@ -131,8 +125,8 @@ void SessionState::AppendPrepared(Bytes* notes, const std::string& name) {
     prepared_.erase(known);
   }
   Bytes value;
-  if (const auto found = session_.prepared_.find(name); found != session_.prepared_.end()) {
-    value = PackStatement(found->second);
+  if (const auto found = session_.prepared_.Find(name); found.ok()) {
+    value = PackStatement(**found);
     size_t size = key.size() + value.size();
     if (prepared_bytes_ + size > kMovedPreparedBytesMax) {
       value.clear();
@@ -147,15 +141,17 @@ void SessionState::AppendPrepared(Bytes* notes, const std::string& name) {
 
 // The values of currval() and lastval(), and the generator that setseed() has started.
 Bytes SessionState::PackCounters() const {
+  const SequenceValues::Drawn& drawn = session_.sequences_.drawn();
+  env::SeededRandom* const seeded = session_.functions_.seeded_random().get();
   Bytes out;
-  if (session_.sequence_values_.empty() && session_.seeded_random_ == nullptr) return out;
-  PutU8(&out, session_.seeded_random_ != nullptr ? 1 : 0);
-  if (session_.seeded_random_ != nullptr) {
-    for (const uint64_t word : session_.seeded_random_->state()) PutU64(&out, word);
+  if (drawn.values.empty() && seeded == nullptr) return out;
+  PutU8(&out, seeded != nullptr ? 1 : 0);
+  if (seeded != nullptr) {
+    for (const uint64_t word : seeded->state()) PutU64(&out, word);
   }
-  PutU32(&out, session_.last_sequence_.value_or(0));
-  PutU32(&out, static_cast<uint32_t>(session_.sequence_values_.size()));
-  for (const auto& [sequence, value] : session_.sequence_values_) {
+  PutU32(&out, drawn.last_sequence.value_or(0));
+  PutU32(&out, static_cast<uint32_t>(drawn.values.size()));
+  for (const auto& [sequence, value] : drawn.values) {
     PutU32(&out, sequence);
     PutU64(&out, static_cast<uint64_t>(value));
   }
@@ -165,13 +161,13 @@ Bytes SessionState::PackCounters() const {
 sql::SqlStatus SessionState::RestoreCounters(ByteView packed) {
   ByteReader in(packed);
   if (in.U8() != 0) {
-    session_.seeded_random_ = std::make_unique<env::SeededRandom>(0);
-    for (uint64_t& word : session_.seeded_random_->state()) word = in.U64();
+    session_.functions_.seeded_random() = std::make_unique<env::SeededRandom>(0);
+    for (uint64_t& word : session_.functions_.seeded_random()->state()) word = in.U64();
   }
-  if (const uint32_t last = in.U32(); last != 0) session_.last_sequence_ = last;
+  if (const uint32_t last = in.U32(); last != 0) session_.sequences_.drawn().last_sequence = last;
   for (uint32_t left = in.U32(); left > 0 && in.ok(); --left) {
     const uint32_t sequence = in.U32();
-    session_.sequence_values_[sequence] = static_cast<int64_t>(in.U64());
+    session_.sequences_.drawn().values[sequence] = static_cast<int64_t>(in.U64());
   }
   counters_ = packed;
   return in.ok() ? sql::SqlStatus() : MalformedState();
@@ -190,10 +186,11 @@ sql::SqlStatus SessionState::RestorePrepared(const std::string& name, ByteView p
                            ? QueryOfPrepare(name, moved->text, given, scope.requester.workspace)
                            : session_.manager_->plans().Parse(moved->text, given, scope));
   prepared.from_sql = moved->from_sql;
-  prepared.created = session_.ClockTimestamp();
+  prepared.created = session_.functions_.ClockTimestamp();
   prepared.param_types = UnpackOids(moved->param_types);
   if (moved->has_result_types) prepared.result_types = UnpackOids(moved->result_types);
-  session_.prepared_[name] = std::move(prepared);
+  SQL_RETURN_IF_ERROR(session_.prepared_.Add(name, std::move(prepared)));
+  changed_prepared_.erase(name);  // the proxy has it
   prepared_bytes_ += prepared_[name] = 1 + name.size() + packed.size();
   return {};
 }
@@ -204,7 +201,7 @@ ByteView SessionState::TokenOf(const Items& items) {
 }
 
 sql::SqlStatus SessionState::Restore(const TokenContents& token, const Items& items) {
-  session_.default_role_ = token.default_role;
+  session_.role_.set_default_role(token.default_role);
   SQL_RETURN_IF_ERROR(session_.settings_.Import(token.settings));
   settings_ = token.settings;
   settings_changes_ = session_.settings_.session_changes();
@@ -242,9 +239,7 @@ std::string_view SessionState::Pin(bool committing) {
   }
   if (session_.HoldsReplicationState()) return "a replication slot";
   if (HasTemporaryObjects(committing)) return "temporary objects";
-  for (const auto& [name, portal] : session_.portals_) {
-    if (portal.hold && (portal.committed || committing)) return "cursors WITH HOLD";
-  }
+  if (session_.portals_.HasHeld(committing)) return "cursors WITH HOLD";
   if (prepared_too_large_ > 0) return "more than 3 MiB of prepared statements";
   const bool too_large = committing && session_.settings_.has_uncommitted()
                              ? session_.settings_.Export(true).size() > kMovedSettingsBytesMax

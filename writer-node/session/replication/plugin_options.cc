@@ -89,7 +89,7 @@ sql::SqlResult<replication::Subscription> ReplicationSession::Subscribe(
     out.publication_oids.insert(publication->oid);
   }
   out.binary = wanted.binary;
-  out.session = session_;
+  out.session = &session_->functions_;
   const sql::Encoding& encoding = session_->settings_.client_encoding();
   out.append_value = [&encoding, io = session_->Io()](const sql::Type& type, bool binary,
                                                       const sql::Datum& value, Bytes* bytes) {

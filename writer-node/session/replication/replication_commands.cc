@@ -18,16 +18,14 @@ bool ReplicationSession::RunCommand(std::string_view text) {
   EndExport();
   const sql::SqlResult<Command> command = replication::ParseCommand(text);
   if (command.ok() && command->kind == Command::Kind::kNone) return false;
-  // Not BeginStatement(): statement_timeout does not apply.
+  // statement_timeout does not apply.
   Session& s = *session_;
-  s.running_ = true;
-  s.statement_started_ = s.state_changed_ = s.services_.loop->clock().Wall();
+  s.statement_.Begin(std::chrono::milliseconds(0));
   sql::SqlStatus status = command.ok() ? s.block_.CheckUsable() : command.status();
   if (status.ok()) status = Dispatch(*command);
-  s.running_ = false;
-  if (s.terminate_ || status.sqlstate() == "57P01") s.cancel_ = Session::CancelReason::kTerminate;
-  if (!status.ok() && !s.closed_) s.FailStatement(status);
-  if (s.cancel_ != Session::CancelReason::kTerminate) s.cancel_ = Session::CancelReason::kNone;
+  s.statement_.End();
+  if (status.sqlstate() == "57P01") s.statement_.MakeFatal();
+  if (!status.ok() && !s.output_.closed()) s.FailStatement(status);
   return true;
 }
 
@@ -50,7 +48,7 @@ sql::SqlStatus ReplicationSession::Dispatch(const Command& command) {
 void ReplicationSession::SendResult(const std::vector<Field>& fields, std::string_view tag) {
   std::vector<planner::OutputColumn> columns;
   for (const Field& field : fields) columns.push_back({field.name, {field.type, -1}});
-  session_->SendRowDescription(columns, columns.size(), {});
+  session_->output_.SendRowDescription(columns, columns.size(), {});
   pgwire::Encoder& out = session_->connection_.out();
   out.BeginRow(fields.size());
   for (const Field& field : fields) {
@@ -68,7 +66,7 @@ sql::SqlStatus ReplicationSession::IdentifySystem() {
   SendResult({{"systemid", sql::oid::kText, std::to_string(system)},
               {"timeline", sql::oid::kInt4, "1"},
               {"xlogpos", sql::oid::kText, replication::LsnText(end)},
-              {"dbname", sql::oid::kText, session_->database_}},
+              {"dbname", sql::oid::kText, session_->client_.database}},
              "IDENTIFY_SYSTEM");
   return {};
 }
@@ -103,12 +101,12 @@ sql::SqlStatus ReplicationSession::CreateSlotCommand(const Command& command) {
     session_->block_.set_has_queried();
   } else if (command.snapshot == Command::Snapshot::kExport) {
     char id[48];
-    std::snprintf(id, sizeof id, "%08X-%08X-1", static_cast<unsigned>(session_->pid_),
+    std::snprintf(id, sizeof id, "%08X-%08X-1", static_cast<unsigned>(session_->client_.pid),
                   static_cast<unsigned>(session_->services_.random->U64()));
     export_id_ = id;
     export_holder_ = std::move(created.snapshot);
     session_->manager_->cluster().local_snapshots()[export_id_] = {
-        .version = version.value(), .database = session_->database_oid_, .of_slot = true};
+        .version = version.value(), .database = session_->client_.database_oid, .of_slot = true};
   }
   const replication::Slot& slot = created.lease->slot();
   SendResult({{"slot_name", sql::oid::kText, slot.name},
@@ -130,7 +128,7 @@ void ReplicationSession::EndExport() {
 sql::SqlStatus ReplicationSession::DropSlotCommand(const Command& command) {
   sql::SqlStatus status = DropSlot(command.slot.name);
   while (command.wait && status.sqlstate() == "55006") {
-    SQL_RETURN_IF_ERROR(session_->Sleep(0.05));
+    SQL_RETURN_IF_ERROR(session_->functions_.Sleep(0.05));
     status = DropSlot(command.slot.name);
   }
   if (status.ok()) session_->connection_.out().CommandComplete("DROP_REPLICATION_SLOT");
@@ -151,14 +149,14 @@ sql::SqlStatus ReplicationSession::StartReplication(const Command& command) {
                          " is ahead of the change feed's position " + replication::LsnText(end)};
   }
   const auto check_session = [&s]() -> sql::SqlStatus {
-    if (s.drain_ || s.terminate_) return s.TerminationReason();
-    return s.CheckCancel();
+    if (s.drain_ || s.statement_.terminating()) return s.TerminationReason();
+    return s.functions_.CheckCancel();
   };
   WalSender sender({&s.connection_, s.services_.loop, &s.manager_->replication(), check_session,
                     std::chrono::milliseconds(s.settings_.Int(SettingId::kWalSenderTimeout))},
                    lease.get(), std::move(subscription), command.start);
   sql::SqlStatus status = sender.Run();
-  s.closed_ |= sender.connection_lost();
+  if (sender.connection_lost()) s.output_.Close();
   if (!status.ok()) return status;
   s.connection_.out().CommandComplete("COPY 0");
   s.connection_.out().CommandComplete("START_REPLICATION");

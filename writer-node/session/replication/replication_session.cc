@@ -35,13 +35,8 @@ ReplicationSession& Session::replication() {
   return *replication_;
 }
 
-sql::ReplicationAccess* Session::Replication() {
-  env::HoldLoopLock();
-  return &replication();
-}
-
 bool Session::HoldsReplicationState() const {
-  return replication_connection_ || (replication_ != nullptr && replication_->holds_slots());
+  return client_.replication || (replication_ != nullptr && replication_->holds_slots());
 }
 
 ReplicationSession::ReplicationSession(Session* session)
@@ -73,9 +68,9 @@ sql::SqlResult<replication::Slots::Created> ReplicationSession::Create(
     return sql::SqlStatus(
         "25001", "cannot create logical replication slot in transaction that has performed writes");
   }
-  SQL_ASSIGN_OR_RETURN(
-      replication::Slots::Created created,
-      slots_.Create(request.name, session_->database_oid_, request.temporary, session_->pid_));
+  SQL_ASSIGN_OR_RETURN(replication::Slots::Created created,
+                       slots_.Create(request.name, session_->client_.database_oid,
+                                     request.temporary, session_->client_.pid));
   if (request.temporary) held_[request.name] = {created.lease};
   return created;
 }
@@ -88,13 +83,13 @@ sql::SqlResult<uint64_t> ReplicationSession::CreateSlot(const sql::SlotRequest& 
 sql::SqlResult<ReplicationSession::LeasePtr> ReplicationSession::Acquire(const std::string& name) {
   SQL_RETURN_IF_ERROR(RequireReplicationRole());
   if (const auto held = held_.find(name); held != held_.end()) return held->second.lease;
-  return slots_.Acquire(name, session_->pid_);
+  return slots_.Acquire(name, session_->client_.pid);
 }
 
 sql::SqlResult<ReplicationSession::LeasePtr> ReplicationSession::AcquireForReading(
     const std::string& name) {
   SQL_ASSIGN_OR_RETURN(LeasePtr lease, Acquire(name));
-  if (lease->slot().database != session_->database_oid_) {
+  if (lease->slot().database != session_->client_.database_oid) {
     return sql::SqlStatus("55000",
                           "replication slot \"" + name + "\" was not created in this database");
   }
@@ -160,12 +155,12 @@ sql::SqlResult<sql::TableFunctionRowsPtr> ReplicationSession::Changes(
         {sql::LsnDatum(lsn.value()), sql::Datum::Int(xid), sql::Datum::String(message)}, spilling);
   };
   replication::PgOutput output(std::move(subscription), keep,
-                               [this] { return session_->CheckCancel(); });
+                               [this] { return session_->functions_.CheckCancel(); });
   wire::Lsn position = PositionOf(*lease);
   replication::FeedReader reader(slots_.txns(), position, version);
   while (position < last && (request.up_to_changes == 0 ||
                              static_cast<int64_t>(changes->rows.size()) < request.up_to_changes)) {
-    SQL_RETURN_IF_ERROR(session_->CheckCancel());
+    SQL_RETURN_IF_ERROR(session_->functions_.CheckCancel());
     SQL_ASSIGN_OR_RETURN(const std::optional<wire::FeedHead> head, reader.Next());
     if (!head || head->end > last) break;
     xid = replication::XidOf(*head);

@@ -1,0 +1,56 @@
+#include "writer-node/session/query_activity.h"
+
+#include <chrono>
+#include <cstdlib>
+
+#include "writer-node/session/cluster_view.h"
+#include "writer-node/session/statement_statistics.h"
+
+namespace borealis::session {
+
+void QueryActivity::NoteQuery(std::string_view text) {
+  constexpr size_t kBytesShown = 1023;  // track_activity_query_size less its end mark
+  last_query_.assign(sql::ClipUtf8(text, kBytesShown));
+  last_query_id_.reset();
+}
+
+void QueryActivity::CountStatement(Query& query, std::string_view literal_text, catalog::Oid role,
+                                   const Outcome& outcome) {
+  if (query.normalized == nullptr) {
+    std::string_view text = literal_text.empty() ? query.own_text : literal_text;
+    if (text.empty()) text = query.text;
+    // Utility statements keep their constants, as in PostgreSQL, unless one may be a password.
+    const bool secret = query.statement->kind == parser::StatementKind::kCreateRole ||
+                        query.statement->kind == parser::StatementKind::kAlterRole;
+    query.normalized = std::make_shared<const NormalizedQuery>(
+        NormalizeQuery(text, !IsPlanned(*query.statement) && !secret));
+  }
+  last_query_id_ = query.normalized->id;
+  const std::chrono::duration<double, std::milli> took = statement_.Elapsed();
+  const int64_t rows = std::atoll(outcome.tag.c_str() + (outcome.tag.rfind(' ') + 1));
+  manager_.cluster().local_statements().Record(role, client_.database_oid, *query.normalized,
+                                               took.count(), rows);
+}
+
+// Constants and parameters are left out: they may be passwords or personal data, and logs are read
+// by people who have no access to the tables. The level is info because warnings are folded.
+void QueryActivity::LogIfSlow(std::string_view step, const sql::SqlStatus& status,
+                              std::string_view text) {
+  const int64_t limit_ms = settings_.Int(SettingId::kLogMinDurationStatement);
+  if (limit_ms < 0) return;
+  const env::Duration took = statement_.Elapsed();
+  if (took < std::chrono::milliseconds(limit_ms)) return;
+  if (text.empty()) text = last_query_;
+  manager_.metrics().slow_statements.Add();
+  manager_.services().logger.Info(
+      "slow statement", {{"duration", took},
+                         {"step", step},
+                         {"sqlstate", status.sqlstate()},
+                         {"pid", client_.pid},
+                         {"user", client_.user},
+                         {"database", client_.database},
+                         {"application", settings_.Text(SettingId::kApplicationName)},
+                         {"statement", NormalizeQuery(text, /*keep_constants=*/false).text}});
+}
+
+}  // namespace borealis::session
