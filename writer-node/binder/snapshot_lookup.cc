@@ -21,7 +21,7 @@
 #include "writer-node/catalog/partition_text.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/virtual_objects.h"
-#include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/pg_catalog/reader.h"
 
 namespace borealis::binder {
 namespace {

@@ -1,6 +1,6 @@
 // Access methods and operator classes, with PostgreSQL's OIDs.
 #include "common/sql/ranges/range.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/catalog/virtual_objects.h"
 
 namespace borealis::catalog {
 namespace {

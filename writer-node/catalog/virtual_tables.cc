@@ -1,7 +1,6 @@
-// The registry of virtual tables, and reading them.
+// The registry of virtual tables.
 #include "writer-node/catalog/virtual_tables.h"
 
-#include <algorithm>
 #include <memory>
 #include <sstream>
 
@@ -10,10 +9,6 @@
 
 namespace borealis::catalog {
 namespace {
-
-// After this many keys, a reader computes the whole table once, since a source's answer to one key
-// may take time in proportion to the catalog.
-constexpr size_t kSingleLookupsMax = 64;
 
 // The schema of these views is a name only: the system catalogs list neither it nor them, so that
 // tools which dump or compare schemas see nothing that PostgreSQL lacks.
@@ -79,12 +74,6 @@ struct VirtualRegistry {
     AddShapes(InformationSchemaShapes(), kInformationSchemaOid, true);
     for (const auto& [oid, entry] : by_oid) all.push_back(entry->table);
     AddShapes(kBorealisShapes, kBorealisSchemaOid, true);
-    for (const auto family : {RelationSources, PartitionSources, TypeSources, RoutineSources,
-                              AccessSources, DependencySources, ActivitySources, LockSources,
-                              ReplicationSources, InformationTableSources, CodeSources,
-                              InformationConstraintSources, InformationPrivilegeSources}) {
-      for (const VirtualSource& source : family()) by_name.at(source.name).source = source;
-    }
   }
 
   void AddShapes(std::span<const VirtualShape> shapes, Oid schema, bool view) {
@@ -99,21 +88,6 @@ struct VirtualRegistry {
 const VirtualRegistry& Registered() {
   static const VirtualRegistry* const registry = new VirtualRegistry();
   return *registry;
-}
-
-sql::SqlResult<std::vector<sql::Row>> Produce(const VirtualEntry& entry,
-                                              const VirtualContext& context,
-                                              std::string_view key_column = {},
-                                              const sql::Datum& key = {}) {
-  RowMaker rows(entry, context, key_column, key);
-  if (entry.source.produce != nullptr) entry.source.produce(rows);
-  return rows.Take();
-}
-
-// Requires an integer or a string.
-std::string LookupKeyText(const sql::Datum& value) {
-  if (value.kind() == sql::DatumKind::kInt) return std::to_string(value.int_value());
-  return std::string(value.string_value());
 }
 
 }  // namespace
@@ -137,57 +111,14 @@ const std::vector<TablePtr>& VirtualTables() {
   return Registered().all;
 }
 
+const std::map<Oid, const VirtualEntry*>& VirtualEntries() {
+  return Registered().by_oid;
+}
+
 char RelationKindOf(const TableDescriptor& table) {
   if (table.is_partitioned()) return 'p';
   if (!table.is_virtual) return static_cast<char>(table.kind);
   return Registered().by_oid.at(table.oid)->view ? 'v' : 'r';
-}
-
-std::vector<sql::Row> VirtualRows(const TableDescriptor& table, const VirtualContext& context) {
-  auto rows = Produce(*Registered().by_oid.at(table.oid), context);
-  return rows.ok() ? std::move(*rows) : std::vector<sql::Row>();
-}
-
-int VirtualKeyRank(const TableDescriptor& table, size_t column) {
-  const ColumnDescriptor& key = table.columns[column];
-  const auto& keys = Registered().by_oid.at(table.oid)->source.keys;
-  const auto found = std::find(keys.begin(), keys.end(), key.name);
-  if (found != keys.end()) return 1 + static_cast<int>(keys.end() - found);
-  return key.type_oid == sql::oid::kOid || key.type_oid == sql::oid::kName ? 1 : 0;
-}
-
-sql::SqlResult<const VirtualTableReader::Rows*> VirtualTableReader::All() {
-  if (!all_) {
-    SQL_ASSIGN_OR_RETURN(all_, Produce(*Registered().by_oid.at(oid_), context_));
-  }
-  return &*all_;
-}
-
-sql::SqlResult<const VirtualTableReader::Rows*> VirtualTableReader::Lookup(size_t column,
-                                                                           const sql::Datum& key) {
-  static const Rows* const none = new Rows();
-  if (key.is_null()) return none;
-  const VirtualEntry& entry = *Registered().by_oid.at(oid_);
-  const std::string text = LookupKeyText(key);
-  Index& index = indexes_[column];
-  if (const auto it = index.rows.find(text); it != index.rows.end()) return &it->second;
-  if (index.complete) return none;
-  if (VirtualKeyRank(*entry.table, column) > 1 && index.rows.size() < kSingleLookupsMax) {
-    SQL_ASSIGN_OR_RETURN(Rows rows,
-                         Produce(entry, context_, entry.table->columns[column].name, key));
-    std::erase_if(rows, [&](const sql::Row& row) {
-      return row[column].is_null() || LookupKeyText(row[column]) != text;
-    });
-    return &(index.rows[text] = std::move(rows));
-  }
-  SQL_ASSIGN_OR_RETURN(const Rows* all, All());
-  std::map<std::string, Rows> grouped;
-  for (const sql::Row& row : *all) {
-    if (!row[column].is_null()) grouped[LookupKeyText(row[column])].push_back(row);
-  }
-  index.rows.merge(grouped);  // keeps the results that were handed out
-  index.complete = true;
-  return &index.rows[text];
 }
 
 }  // namespace borealis::catalog

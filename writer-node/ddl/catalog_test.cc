@@ -9,9 +9,9 @@
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/catalog/sweeper.h"
-#include "writer-node/catalog/virtual_tables.h"
 #include "writer-node/ddl/testing/test_host.h"
 #include "writer-node/fake_storage/fake_storage.h"
+#include "writer-node/pg_catalog/reader.h"
 
 namespace borealis::catalog {
 namespace {

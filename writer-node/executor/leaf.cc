@@ -3,9 +3,9 @@
 #include <optional>
 #include <utility>
 
-#include "writer-node/catalog/virtual_tables.h"
 #include "writer-node/executor/give_way.h"
 #include "writer-node/executor/operators.h"
+#include "writer-node/pg_catalog/reader.h"
 
 namespace borealis::executor {
 

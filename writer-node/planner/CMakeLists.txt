@@ -1,4 +1,4 @@
 # From bound statements to physical plans. Pure: no I/O, no clock, no randomness.
 borealis_module(planner
-  DEPS binder parser catalog fragment sql base
+  DEPS binder parser pg_catalog catalog fragment sql base
   TEST_DEPS ddl fake_storage buffer_pool txn testing)

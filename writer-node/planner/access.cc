@@ -5,7 +5,7 @@
 #include "common/sql/collation.h"
 #include "common/sql/key.h"
 #include "writer-node/catalog/index_entries.h"
-#include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/pg_catalog/reader.h"
 #include "writer-node/planner/family.h"
 #include "writer-node/planner/index_paths.h"
 #include "writer-node/planner/selectivity.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/pg_catalog/reader.h"
 #include "writer-node/planner/index_paths.h"
 #include "writer-node/planner/join_graph.h"
 #include "writer-node/planner/selectivity.h"

@@ -5,7 +5,7 @@
 
 #include "common/env/loop_lock.h"
 #include "writer-node/catalog/publications.h"
-#include "writer-node/catalog/virtual_replication.h"
+#include "writer-node/pg_catalog/replication.h"
 #include "writer-node/replication/hub.h"
 #include "writer-node/replication/pgoutput.h"
 #include "writer-node/session/session.h"

@@ -2,7 +2,7 @@
 // deferrable keys. Here the executor checks those itself, but tools look for the rows.
 #include <string>
 
-#include "writer-node/catalog/virtual_code.h"
+#include "writer-node/pg_catalog/code.h"
 
 namespace borealis::catalog {
 namespace {

@@ -2,7 +2,7 @@
 #include <set>
 #include <tuple>
 
-#include "writer-node/catalog/virtual_information.h"
+#include "writer-node/pg_catalog/information.h"
 
 namespace borealis::catalog {
 namespace {

@@ -5,7 +5,7 @@
 #include "common/sql/collation.h"
 #include "common/sql/functions.h"
 #include "common/sql/system/type_facts.h"
-#include "writer-node/catalog/virtual_information.h"
+#include "writer-node/pg_catalog/information.h"
 
 namespace borealis::catalog {
 namespace {

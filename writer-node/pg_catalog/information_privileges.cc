@@ -4,7 +4,7 @@
 
 #include "common/sql/system/acl_text.h"
 #include "writer-node/catalog/privileges.h"
-#include "writer-node/catalog/virtual_information.h"
+#include "writer-node/pg_catalog/information.h"
 
 namespace borealis::catalog {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "common/sql/session_context.h"
 #include "writer-node/catalog/inheritance.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 namespace {

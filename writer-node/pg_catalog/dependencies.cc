@@ -2,9 +2,9 @@
 // pg_depend, so a missing row there makes a dump that cannot be restored.
 #include <set>
 
-#include "writer-node/catalog/virtual_code.h"
-#include "writer-node/catalog/virtual_replication.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/code.h"
+#include "writer-node/pg_catalog/replication.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 namespace {

@@ -1,7 +1,7 @@
-// What the views of information_schema share. Internal to virtual_information_*.cc.
+// What the views of information_schema share. Internal to this module.
 #pragma once
 
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "writer-node/catalog/virtual_code.h"
+#include "writer-node/pg_catalog/code.h"
 
 namespace borealis::catalog {
 

@@ -6,7 +6,7 @@
 #include "common/sql/io.h"
 #include "common/sql/session_context.h"
 #include "writer-node/catalog/privileges.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 namespace {

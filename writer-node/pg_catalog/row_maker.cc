@@ -1,7 +1,8 @@
 // Collects the rows of a virtual table, and finds the objects that they describe.
+#include "writer-node/pg_catalog/row_maker.h"
+
 #include "common/sql/session_context.h"
 #include "common/sql/system/acl_text.h"
-#include "writer-node/catalog/virtual_schema.h"
 
 namespace borealis::catalog {
 

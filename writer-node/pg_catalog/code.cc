@@ -1,13 +1,13 @@
 // Routines, triggers, policies and extensions in pg_catalog and information_schema.
-#include "writer-node/catalog/virtual_code.h"
+#include "writer-node/pg_catalog/code.h"
 
 #include <algorithm>
 
 #include "common/sql/functions.h"
 #include "common/sql/io.h"
 #include "writer-node/catalog/builtin_extensions.h"
-#include "writer-node/catalog/virtual_information.h"
 #include "writer-node/catalog/virtual_objects.h"
+#include "writer-node/pg_catalog/information.h"
 
 namespace borealis::catalog {
 namespace {

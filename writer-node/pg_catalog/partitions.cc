@@ -1,7 +1,7 @@
 // Partitions and inheritance: pg_inherits and pg_partitioned_table.
 #include "writer-node/catalog/partition_map.h"
 #include "writer-node/catalog/virtual_objects.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 namespace {

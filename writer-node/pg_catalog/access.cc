@@ -1,5 +1,5 @@
 // Roles, databases and schemas, with their settings and privileges.
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 namespace {

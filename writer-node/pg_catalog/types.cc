@@ -4,7 +4,7 @@
 #include "common/sql/ranges/range.h"
 #include "common/sql/search/configuration.h"
 #include "common/sql/type_functions.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 namespace {

@@ -1,6 +1,6 @@
 // The views of locks and conflicts, which cover all writers.
 #include "common/sql/lock_view.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 namespace {

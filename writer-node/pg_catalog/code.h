@@ -1,12 +1,12 @@
 // The rows that user-defined code adds to tables of pg_catalog that list other objects too.
-// Internal to virtual_*.cc.
+// Internal to this module.
 #pragma once
 
 #include <functional>
 #include <string>
 
 #include "common/sql/catalog_lookup.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 

@@ -2,8 +2,8 @@
 #include "common/sql/aggregates.h"
 #include "common/sql/functions.h"
 #include "common/sql/type_functions.h"
-#include "writer-node/catalog/virtual_code.h"
-#include "writer-node/catalog/virtual_schema.h"
+#include "writer-node/pg_catalog/code.h"
+#include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
 namespace {

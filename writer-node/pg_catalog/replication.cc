@@ -1,5 +1,5 @@
 // The catalogs of publications, and the views of replication slots and their users.
-#include "writer-node/catalog/virtual_replication.h"
+#include "writer-node/pg_catalog/replication.h"
 
 #include <algorithm>
 
