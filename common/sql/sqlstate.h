@@ -24,5 +24,6 @@ inline constexpr char kObjectNotInPrerequisiteState[] = "55000";
 inline constexpr char kLockNotAvailable[] = "55P03";
 inline constexpr char kQueryCanceled[] = "57014";
 inline constexpr char kAdminShutdown[] = "57P01";
+inline constexpr char kDataCorrupted[] = "XX001";
 
 }  // namespace borealis::sql::sqlstate

@@ -10,7 +10,6 @@
 #include "writer-node/binder/binder_impl.h"
 #include "writer-node/binder/bound_walk.h"
 #include "writer-node/binder/guard.h"
-#include "writer-node/binder/print_view.h"
 #include "writer-node/binder/views.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/view_definition.h"
@@ -179,15 +178,6 @@ sql::SqlResult<catalog::ViewDefinition> DefinePolicyCondition(const catalog::Tab
                           error.sqlstate == "42804" ? "POLICY" : ClauseName(Clause::kPolicy));
   }
   return bound.status();
-}
-
-sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,
-                                                 const catalog::SnapshotPtr& catalog,
-                                                 const catalog::ViewDefinition& condition,
-                                                 bool pretty) {
-  const std::optional<catalog::PinnedQuery> pinned = catalog::DecodeViewDefinition(condition.sql);
-  if (!pinned) return sql::SqlStatus("XX001", "the condition of a policy cannot be read");
-  return PrintStoredCondition(session, catalog, *pinned, pretty);
 }
 
 }  // namespace borealis::binder

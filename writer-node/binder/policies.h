@@ -14,11 +14,6 @@ class Binder;
 sql::SqlResult<catalog::ViewDefinition> DefinePolicyCondition(const catalog::TableDescriptor& table,
                                                               const std::string& condition,
                                                               const BindOptions& options);
-// Returns the text of a stored condition, as pg_get_expr does.
-sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,
-                                                 const catalog::SnapshotPtr& catalog,
-                                                 const catalog::ViewDefinition& condition,
-                                                 bool pretty);
 
 // Restricts a table in FROM to the rows that the policies for a command show. `command` is a letter
 // of pg_policy.polcmd. With `reads`, those for SELECT apply as well. Throws BindFailure.

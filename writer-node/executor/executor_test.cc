@@ -20,11 +20,11 @@
 #include "common/sql/io.h"
 #include "common/testing/datadriven.h"
 #include "writer-node/binder/binder.h"
-#include "writer-node/binder/snapshot_lookup.h"
 #include "writer-node/ddl/testing/test_host.h"
 #include "writer-node/fake_storage/fake_storage.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/planner/planner.h"
+#include "writer-node/sql_printer/snapshot_lookup.h"
 
 namespace borealis::executor {
 namespace {

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "common/sql/session_context.h"
-#include "writer-node/binder/snapshot_lookup.h"
 #include "writer-node/session/lock_views.h"
 #include "writer-node/session/measured_sizes.h"
 #include "writer-node/session/session_parts.h"
+#include "writer-node/sql_printer/snapshot_lookup.h"
 
 namespace borealis::session {
 

@@ -5,7 +5,7 @@
 #include "common/sql/catalog_lookup.h"
 #include "common/sql/io.h"
 #include "common/sql/session_context.h"
-#include "writer-node/binder/print_query.h"
+#include "writer-node/sql_printer/print_query.h"
 
 namespace borealis::binder {
 namespace {

@@ -1,4 +1,4 @@
-#include "writer-node/binder/code_definitions.h"
+#include "writer-node/sql_printer/code_definitions.h"
 
 #include <algorithm>
 #include <sstream>
@@ -7,10 +7,10 @@
 #include "common/sql/system/display_names.h"
 #include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/binder_impl.h"
-#include "writer-node/binder/definitions.h"
 #include "writer-node/binder/guard.h"
-#include "writer-node/binder/print_expr.h"
 #include "writer-node/catalog/virtual_objects.h"
+#include "writer-node/sql_printer/definitions.h"
+#include "writer-node/sql_printer/print_expr.h"
 
 namespace borealis::binder {
 namespace {

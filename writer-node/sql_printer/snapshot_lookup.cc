@@ -1,4 +1,4 @@
-#include "writer-node/binder/snapshot_lookup.h"
+#include "writer-node/sql_printer/snapshot_lookup.h"
 
 #include <charconv>
 #include <set>
@@ -11,17 +11,17 @@
 #include "common/sql/system/acl_text.h"
 #include "common/sql/system/display_names.h"
 #include "common/sql/type_functions.h"
-#include "writer-node/binder/code_definitions.h"
-#include "writer-node/binder/definitions.h"
 #include "writer-node/binder/guard.h"
 #include "writer-node/binder/policies.h"
-#include "writer-node/binder/print_view.h"
 #include "writer-node/binder/view_keys.h"
 #include "writer-node/binder/view_target.h"
 #include "writer-node/catalog/partition_text.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/pg_catalog/reader.h"
+#include "writer-node/sql_printer/code_definitions.h"
+#include "writer-node/sql_printer/definitions.h"
+#include "writer-node/sql_printer/print_view.h"
 
 namespace borealis::binder {
 namespace {

@@ -1,4 +1,4 @@
-#include "writer-node/binder/print_expr.h"
+#include "writer-node/sql_printer/print_expr.h"
 
 #include <algorithm>
 

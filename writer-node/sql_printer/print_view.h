@@ -20,8 +20,9 @@ sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
                                       const catalog::TableDescriptor& view, bool pretty);
 
 // Returns the condition of a policy, which is stored as a query over its table.
-sql::SqlResult<std::string> PrintStoredCondition(sql::SessionContext* session,
+sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,
                                                  const catalog::SnapshotPtr& catalog,
-                                                 const catalog::PinnedQuery& pinned, bool pretty);
+                                                 const catalog::ViewDefinition& condition,
+                                                 bool pretty);
 
 }  // namespace borealis::binder

@@ -14,8 +14,8 @@ class SessionContext;
 
 namespace borealis::binder {
 
-// Belongs to one session, which supplies the search path and the current user. It is part of the
-// binder because stored expressions are bound before they are printed.
+// Belongs to one session, which supplies the search path and the current user. Stored
+// expressions are bound before they are printed.
 class SnapshotLookup final : public sql::CatalogLookup {
  public:
   // `snapshot` returns the catalog of the running statement.

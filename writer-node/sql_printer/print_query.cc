@@ -1,5 +1,5 @@
 // Prints the clauses of a query.
-#include "writer-node/binder/print_query.h"
+#include "writer-node/sql_printer/print_query.h"
 
 #include <algorithm>
 #include <utility>

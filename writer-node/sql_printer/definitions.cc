@@ -1,4 +1,4 @@
-#include "writer-node/binder/definitions.h"
+#include "writer-node/sql_printer/definitions.h"
 
 #include <charconv>
 #include <set>
@@ -9,8 +9,8 @@
 #include "common/sql/system/display_names.h"
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/guard.h"
-#include "writer-node/binder/print_expr.h"
 #include "writer-node/catalog/virtual_objects.h"
+#include "writer-node/sql_printer/print_expr.h"
 
 namespace borealis::binder {
 namespace {

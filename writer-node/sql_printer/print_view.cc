@@ -1,9 +1,10 @@
-#include "writer-node/binder/print_view.h"
+#include "writer-node/sql_printer/print_view.h"
 
-#include "writer-node/binder/print_query.h"
+#include "common/sql/sqlstate.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/parser/parser.h"
+#include "writer-node/sql_printer/print_query.h"
 
 namespace borealis::binder {
 
@@ -44,9 +45,15 @@ sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
   return printer.Take() + ";";
 }
 
-sql::SqlResult<std::string> PrintStoredCondition(sql::SessionContext* session,
+sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,
                                                  const catalog::SnapshotPtr& catalog,
-                                                 const catalog::PinnedQuery& pinned, bool pretty) {
+                                                 const catalog::ViewDefinition& condition,
+                                                 bool pretty) {
+  const std::optional<catalog::PinnedQuery> decoded = catalog::DecodeViewDefinition(condition.sql);
+  if (!decoded)
+    return sql::SqlStatus(sql::sqlstate::kDataCorrupted,
+                          "the condition of a policy cannot be read");
+  const catalog::PinnedQuery& pinned = *decoded;
   SQL_ASSIGN_OR_RETURN(const auto parsed, parser::Parse(pinned.sql));
   BindOptions options;
   options.catalog = catalog;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "writer-node/binder/binder_impl.h"
-#include "writer-node/binder/print_expr.h"
+#include "writer-node/sql_printer/print_expr.h"
 
 namespace borealis::binder {
 
