@@ -89,8 +89,12 @@ struct OperatorClassEntry {
   Oid family;
   Oid type;
   bool is_default;
+  std::string_view extension = {};  // empty: it is part of pg_catalog
 };
 std::span<const OperatorClassEntry> OperatorClassEntries();
+// Returns the schema of the class; none if its extension is not installed.
+std::optional<Oid> SchemaOfOperatorClass(const CatalogSnapshot& catalog,
+                                         const OperatorClassEntry& entry);
 // Returns the class of that name, or the default one of the type if the name is empty.
 const OperatorClassEntry* FindOperatorClassEntry(const CatalogSnapshot& catalog,
                                                  std::string_view method, std::string_view name,

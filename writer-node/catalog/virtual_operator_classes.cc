@@ -1,4 +1,5 @@
 // Access methods and operator classes, with PostgreSQL's OIDs.
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/ranges/range.h"
 #include "writer-node/catalog/virtual_objects.h"
 
@@ -108,23 +109,91 @@ constexpr OperatorClassEntry kOperatorClassEntries[] = {
     {10085, "spgist", "kd_point_ops", 4016, 600, false},
     {10087, "spgist", "poly_ops", 5008, 604, true},
     {10163, "brin", "box_inclusion_ops", 4104, 603, true},
+    // PostgreSQL assigns the OIDs of these at CREATE EXTENSION. It has no class or family in 11xxx.
+    {11000, "gin", "bit_ops", 11500, 1560, true, "btree_gin"},
+    {11001, "gin", "bool_ops", 11501, 16, true, "btree_gin"},
+    {11002, "gin", "bpchar_ops", 11502, 1042, true, "btree_gin"},
+    {11003, "gin", "bytea_ops", 11503, 17, true, "btree_gin"},
+    {11004, "gin", "char_ops", 11504, 18, true, "btree_gin"},
+    {11005, "gin", "cidr_ops", 11505, 650, true, "btree_gin"},
+    {11006, "gin", "date_ops", 11506, 1082, true, "btree_gin"},
+    {11007, "gin", "enum_ops", 11507, 3500, true, "btree_gin"},
+    {11008, "gin", "float4_ops", 11508, 700, true, "btree_gin"},
+    {11009, "gin", "float8_ops", 11509, 701, true, "btree_gin"},
+    {11010, "gin", "inet_ops", 11510, 869, true, "btree_gin"},
+    {11011, "gin", "int2_ops", 11511, 21, true, "btree_gin"},
+    {11012, "gin", "int4_ops", 11512, 23, true, "btree_gin"},
+    {11013, "gin", "int8_ops", 11513, 20, true, "btree_gin"},
+    {11014, "gin", "interval_ops", 11514, 1186, true, "btree_gin"},
+    {11015, "gin", "macaddr8_ops", 11515, 774, true, "btree_gin"},
+    {11016, "gin", "macaddr_ops", 11516, 829, true, "btree_gin"},
+    {11017, "gin", "money_ops", 11517, 790, true, "btree_gin"},
+    {11018, "gin", "name_ops", 11518, 19, true, "btree_gin"},
+    {11019, "gin", "numeric_ops", 11519, 1700, true, "btree_gin"},
+    {11020, "gin", "oid_ops", 11520, 26, true, "btree_gin"},
+    {11021, "gin", "text_ops", 11521, 25, true, "btree_gin"},
+    {11022, "gin", "time_ops", 11522, 1083, true, "btree_gin"},
+    {11023, "gin", "timestamp_ops", 11523, 1114, true, "btree_gin"},
+    {11024, "gin", "timestamptz_ops", 11524, 1184, true, "btree_gin"},
+    {11025, "gin", "timetz_ops", 11525, 1266, true, "btree_gin"},
+    {11026, "gin", "uuid_ops", 11526, 2950, true, "btree_gin"},
+    {11027, "gin", "varbit_ops", 11527, 1562, true, "btree_gin"},
+    {11028, "gin", "varchar_ops", 11528, 1043, true, "btree_gin"},
+    {11029, "gist", "gist_bit_ops", 11529, 1560, true, "btree_gist"},
+    {11030, "gist", "gist_bool_ops", 11530, 16, true, "btree_gist"},
+    {11031, "gist", "gist_bpchar_ops", 11531, 1042, true, "btree_gist"},
+    {11032, "gist", "gist_bytea_ops", 11532, 17, true, "btree_gist"},
+    {11033, "gist", "gist_cash_ops", 11533, 790, true, "btree_gist"},
+    {11034, "gist", "gist_cidr_ops", 11534, 650, true, "btree_gist"},
+    {11035, "gist", "gist_date_ops", 11535, 1082, true, "btree_gist"},
+    {11036, "gist", "gist_enum_ops", 11536, 3500, true, "btree_gist"},
+    {11037, "gist", "gist_float4_ops", 11537, 700, true, "btree_gist"},
+    {11038, "gist", "gist_float8_ops", 11538, 701, true, "btree_gist"},
+    {11039, "gist", "gist_inet_ops", 11539, 869, true, "btree_gist"},
+    {11040, "gist", "gist_int2_ops", 11540, 21, true, "btree_gist"},
+    {11041, "gist", "gist_int4_ops", 11541, 23, true, "btree_gist"},
+    {11042, "gist", "gist_int8_ops", 11542, 20, true, "btree_gist"},
+    {11043, "gist", "gist_interval_ops", 11543, 1186, true, "btree_gist"},
+    {11044, "gist", "gist_macaddr8_ops", 11544, 774, true, "btree_gist"},
+    {11045, "gist", "gist_macaddr_ops", 11545, 829, true, "btree_gist"},
+    {11046, "gist", "gist_numeric_ops", 11546, 1700, true, "btree_gist"},
+    {11047, "gist", "gist_oid_ops", 11547, 26, true, "btree_gist"},
+    {11048, "gist", "gist_text_ops", 11548, 25, true, "btree_gist"},
+    {11049, "gist", "gist_time_ops", 11549, 1083, true, "btree_gist"},
+    {11050, "gist", "gist_timestamp_ops", 11550, 1114, true, "btree_gist"},
+    {11051, "gist", "gist_timestamptz_ops", 11551, 1184, true, "btree_gist"},
+    {11052, "gist", "gist_timetz_ops", 11552, 1266, true, "btree_gist"},
+    {11053, "gist", "gist_uuid_ops", 11553, 2950, true, "btree_gist"},
+    {11054, "gist", "gist_vbit_ops", 11554, 1562, true, "btree_gist"},
+    {11055, "btree", "citext_ops", 11555, sql::oid::kCitext, true, "citext"},
+    {11056, "hash", "citext_ops", 11556, sql::oid::kCitext, true, "citext"},
+    {11057, "btree", "btree_hstore_ops", 11557, sql::oid::kHstore, true, "hstore"},
+    {11058, "gin", "gin_hstore_ops", 11558, sql::oid::kHstore, true, "hstore"},
+    {11059, "gist", "gist_hstore_ops", 11559, sql::oid::kHstore, true, "hstore"},
+    {11060, "hash", "hash_hstore_ops", 11560, sql::oid::kHstore, true, "hstore"},
+    {11061, "gin", "gin_trgm_ops", 11561, 25, false, "pg_trgm"},
+    {11062, "gist", "gist_trgm_ops", 11562, 25, false, "pg_trgm"},
 };
 
-// Returns the type whose operator classes serve `type`.
-Oid OperatorClassType(const CatalogSnapshot& catalog, Oid type) {
+// Returns the type, or the base type of a domain.
+std::optional<TypeEntry> BaseTypeEntry(const CatalogSnapshot& catalog, Oid type) {
   std::optional<TypeEntry> entry = FindTypeEntry(catalog, type);
   while (entry && entry->type_type == 'd') {
     entry = FindTypeEntry(catalog, entry->stored->base_type_oid);
   }
-  if (!entry) return 0;
-  if (entry->type_type == 'e') return sql::oid::kAnyEnum;
-  if (entry->type_type == 'r') return sql::oid::kAnyRange;
-  if (entry->type_type == 'm') return sql::oid::kAnyMultirange;
-  if (entry->type_type == 'c') return sql::oid::kRecord;
-  if (entry->element != 0) return sql::oid::kAnyArray;
-  if (entry->oid == sql::oid::kVarchar) return sql::oid::kText;
-  if (entry->oid == sql::oid::kCidr) return sql::oid::kInet;
-  return entry->name.starts_with("reg") ? sql::oid::kOid : entry->oid;
+  return entry;
+}
+
+// Returns the type whose operator classes serve one that has none of its own.
+Oid OperatorClassType(const TypeEntry& base) {
+  if (base.type_type == 'e') return sql::oid::kAnyEnum;
+  if (base.type_type == 'r') return sql::oid::kAnyRange;
+  if (base.type_type == 'm') return sql::oid::kAnyMultirange;
+  if (base.type_type == 'c') return sql::oid::kRecord;
+  if (base.element != 0) return sql::oid::kAnyArray;
+  if (base.oid == sql::oid::kVarchar) return sql::oid::kText;
+  if (base.oid == sql::oid::kCidr) return sql::oid::kInet;
+  return base.name.starts_with("reg") ? sql::oid::kOid : base.oid;
 }
 
 }  // namespace
@@ -133,15 +202,29 @@ std::span<const OperatorClassEntry> OperatorClassEntries() {
   return kOperatorClassEntries;
 }
 
+std::optional<Oid> SchemaOfOperatorClass(const CatalogSnapshot& catalog,
+                                         const OperatorClassEntry& entry) {
+  if (entry.extension.empty()) return kPgCatalogSchemaOid;
+  const ExtensionPtr extension = catalog.FindExtension(entry.extension);
+  return extension != nullptr ? std::optional(extension->schema_oid) : std::nullopt;
+}
+
 const OperatorClassEntry* FindOperatorClassEntry(const CatalogSnapshot& catalog,
                                                  std::string_view method, std::string_view name,
                                                  Oid type) {
-  const Oid input = name.empty() ? OperatorClassType(catalog, type) : 0;
-  for (const OperatorClassEntry& entry : kOperatorClassEntries) {
-    if (entry.method != method) continue;
-    if (name.empty() ? entry.is_default && entry.type == input : entry.name == name) return &entry;
-  }
-  return nullptr;
+  const auto find = [&](Oid input) -> const OperatorClassEntry* {
+    for (const OperatorClassEntry& entry : kOperatorClassEntries) {
+      const bool matches =
+          name.empty() ? entry.is_default && entry.type == input : entry.name == name;
+      if (matches && entry.method == method && SchemaOfOperatorClass(catalog, entry)) return &entry;
+    }
+    return nullptr;
+  };
+  if (!name.empty()) return find(type);
+  const std::optional<TypeEntry> base = BaseTypeEntry(catalog, type);
+  if (!base) return nullptr;
+  const OperatorClassEntry* const own = find(base->oid);
+  return own != nullptr ? own : find(OperatorClassType(*base));
 }
 
 Oid AccessMethodOid(std::string_view name) {

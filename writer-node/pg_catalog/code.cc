@@ -261,6 +261,11 @@ void ListExtensionDependencies(const CatalogSnapshot& catalog, const ExtensionDe
   depend(self, {sql::ObjectClass::kSchema, extension.schema_oid}, 'n');
   for (const Oid other : extension.required)
     depend(self, {sql::ObjectClass::kExtension, other}, 'n');
+  // Without these rows, pg_dump would take the classes for the user's and try to dump them.
+  for (const OperatorClassEntry& entry : OperatorClassEntries()) {
+    if (entry.extension == extension.name)
+      depend({sql::ObjectClass::kOperatorClass, entry.oid}, self, 'e');
+  }
   for (const Oid member : extension.members) {
     const TablePtr table = catalog.FindTableByOid(member);
     depend(AddressOf(catalog, table != nullptr && table->kind == RelationKind::kComposite

@@ -132,8 +132,10 @@ void PgAm(RowMaker& rows) {
 void PgOpclass(RowMaker& rows) {
   for (const OperatorClassEntry& entry : OperatorClassEntries()) {
     if (rows.Skips("oid", entry.oid) || sql::FindType(entry.type) == nullptr) continue;
+    const std::optional<Oid> schema = SchemaOfOperatorClass(rows.catalog(), entry);
+    if (!schema) continue;
     rows.Add().Int("oid", entry.oid).Int("opcmethod", AccessMethodOid(entry.method));
-    rows.Str("opcname", entry.name).Int("opcnamespace", kPgCatalogSchemaOid);
+    rows.Str("opcname", entry.name).Int("opcnamespace", *schema);
     rows.Int("opcowner", kBootstrapRoleOid).Int("opcfamily", entry.family);
     rows.Int("opcintype", entry.type).Bool("opcdefault", entry.is_default);
   }

@@ -57,10 +57,6 @@ std::optional<ObjectName> BuiltinName(ObjectClass kind, uint32_t oid) {
     for (const sql::Aggregate& aggregate : sql::AllAggregates()) {
       if (aggregate.oid == oid) return MakeObjectName("pg_catalog", aggregate.name);
     }
-  } else if (kind == ObjectClass::kOperatorClass) {
-    for (const catalog::OperatorClassEntry& entry : catalog::OperatorClassEntries()) {
-      if (entry.oid == oid) return MakeObjectName("pg_catalog", entry.name);
-    }
   }
   for (const FixedObject& object : kFixedObjects) {
     if (object.kind == kind && object.oid == oid) return MakeObjectName("", object.name);
@@ -82,6 +78,11 @@ std::optional<ObjectName> StoredName(const catalog::CatalogSnapshot& catalog, Ob
   } else if (kind == ObjectClass::kFunction) {
     if (const auto routine = catalog.FindRoutineByOid(oid))
       return MakeObjectName(routine->schema, routine->name);
+  } else if (kind == ObjectClass::kOperatorClass) {
+    for (const catalog::OperatorClassEntry& entry : catalog::OperatorClassEntries()) {
+      const auto schema = entry.oid == oid ? SchemaOfOperatorClass(catalog, entry) : std::nullopt;
+      if (schema) return MakeObjectName(catalog.FindSchemaByOid(*schema)->name, entry.name);
+    }
   } else if (kind == ObjectClass::kRole) {
     if (const auto role = catalog.FindRoleByOid(oid)) return ObjectName{"", role->name};
   } else if (kind == ObjectClass::kSchema) {
@@ -244,6 +245,8 @@ std::optional<ObjectName> SnapshotLookup::NameOf(ObjectClass kind, uint32_t oid)
   std::optional<ObjectName> found = StoredName(*snapshot_(), kind, oid);
   if (!found) return BuiltinName(kind, oid);
   if (IsSchemaObject(kind)) found->visible = Find(kind, {found->name}) == oid;
+  if (kind == ObjectClass::kOperatorClass)
+    found->visible = std::ranges::count(session_->SearchPath(true), found->schema) > 0;
   if (kind == ObjectClass::kFunction)
     found->visible = std::ranges::count(FindRoutines({found->name}, nullptr), oid) > 0;
   return found;
