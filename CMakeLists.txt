@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(borealis LANGUAGES C CXX)
 
-# The one place that lists the rooms of the house. A room's own CMakeLists.txt declares what it may
+# The one place that lists the top-level folders. A module's own CMakeLists.txt declares what it may
 # link (borealis_module in cmake/BorealisModule.cmake); nothing else is on its include path or link line.
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(BorealisOptions)
@@ -11,7 +11,7 @@ include(BorealisModule)
 
 enable_testing()
 
-foreach(area proto common storage-node writer-node proxy backup replicator operator plugin console chaos bench tests/sim tests/lock_sim)
+foreach(area proto common storage-node writer-node proxy backup replicator operator toolkit plugin console chaos bench tests/sim tests/lock_sim)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${area}/CMakeLists.txt)
     add_subdirectory(${area})
   endif()

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "console/http/http_server.h"
-#include "plugin/client/kube_client.h"
+#include "toolkit/client/kube_client.h"
 
 namespace borealis::console {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/client/kubeconfig.h"
+#include "toolkit/client/kubeconfig.h"
 
 namespace borealis::console {
 

@@ -7,8 +7,8 @@
 
 #include "common/env/thread.h"
 #include "console/server/call.h"
-#include "plugin/clusters/metrics.h"
-#include "plugin/clusters/overview.h"
+#include "toolkit/clusters/metrics.h"
+#include "toolkit/clusters/overview.h"
 
 namespace borealis::console {
 namespace {

@@ -6,8 +6,8 @@
 #include "console/server/call.h"
 #include "operator/cost/cost.h"
 #include "operator/monitoring/alarms.h"
-#include "plugin/client/yaml.h"
-#include "plugin/clusters/manifests.h"
+#include "toolkit/client/yaml.h"
+#include "toolkit/clusters/manifests.h"
 
 namespace borealis::console {
 namespace {

@@ -2,7 +2,7 @@
 // it needs the same Kubernetes rights as `kubectl borealis psql`, and a role's password.
 #include "console/server/call.h"
 #include "console/server/sql_sessions.h"
-#include "plugin/clusters/top.h"
+#include "toolkit/clusters/top.h"
 
 namespace borealis::console {
 namespace {

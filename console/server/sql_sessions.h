@@ -7,7 +7,7 @@
 #include <mutex>
 #include <string>
 
-#include "plugin/clusters/sql_session.h"
+#include "toolkit/clusters/sql_session.h"
 
 namespace borealis::console {
 

@@ -4,7 +4,7 @@
 #include "operator/specs/specs.h"
 #include "plugin/cli/help.h"
 #include "plugin/cli/terminal.h"
-#include "plugin/clusters/manifests.h"
+#include "toolkit/clusters/manifests.h"
 
 namespace borealis::plugin {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "common/env/thread.h"
-#include "plugin/client/yaml.h"
-#include "plugin/clusters/overview.h"
+#include "toolkit/client/yaml.h"
+#include "toolkit/clusters/overview.h"
 
 namespace borealis::plugin {
 namespace {

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "operator/cost/cost.h"
-#include "plugin/clusters/manifests.h"
 #include "plugin/commands/commands.h"
 #include "plugin/commands/common.h"
+#include "toolkit/clusters/manifests.h"
 
 namespace borealis::plugin {
 namespace {

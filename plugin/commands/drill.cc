@@ -6,10 +6,10 @@
 
 #include "common/env/thread.h"
 #include "operator/specs/chaos.h"
-#include "plugin/clusters/manifests.h"
 #include "plugin/commands/commands.h"
 #include "plugin/commands/common.h"
 #include "plugin/commands/pod_logs.h"
+#include "toolkit/clusters/manifests.h"
 
 namespace borealis::plugin {
 namespace {

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "operator/specs/specs.h"
-#include "plugin/clusters/overview.h"
 #include "plugin/commands/commands.h"
 #include "plugin/commands/common.h"
 #include "plugin/commands/pod_logs.h"
+#include "toolkit/clusters/overview.h"
 
 namespace borealis::plugin {
 namespace {

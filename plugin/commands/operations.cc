@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "plugin/clusters/manifests.h"
-#include "plugin/clusters/overview.h"
 #include "plugin/commands/commands.h"
 #include "plugin/commands/common.h"
+#include "toolkit/clusters/manifests.h"
+#include "toolkit/clusters/overview.h"
 
 namespace borealis::plugin {
 namespace {

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "plugin/client/kube_client.h"
+#include "toolkit/client/kube_client.h"
 
 namespace borealis::plugin {
 

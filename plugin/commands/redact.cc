@@ -4,8 +4,8 @@
 #include <cctype>
 #include <utility>
 
-#include "plugin/client/encoding.h"
 #include "plugin/commands/pod_logs.h"
+#include "toolkit/client/encoding.h"
 
 namespace borealis::plugin {
 namespace {

@@ -5,15 +5,15 @@
 
 #include "common/base/version.h"
 #include "operator/specs/specs.h"
-#include "plugin/client/yaml.h"
-#include "plugin/clusters/manifests.h"
-#include "plugin/clusters/metrics.h"
-#include "plugin/clusters/overview.h"
 #include "plugin/commands/commands.h"
 #include "plugin/commands/common.h"
 #include "plugin/commands/pod_logs.h"
 #include "plugin/commands/redact.h"
 #include "plugin/commands/tarball.h"
+#include "toolkit/client/yaml.h"
+#include "toolkit/clusters/manifests.h"
+#include "toolkit/clusters/metrics.h"
+#include "toolkit/clusters/overview.h"
 
 namespace borealis::plugin {
 namespace {

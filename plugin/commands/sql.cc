@@ -5,10 +5,10 @@
 #include "common/env/process.h"
 #include "common/env/subprocess.h"
 #include "operator/specs/specs.h"
-#include "plugin/clusters/sql_session.h"
-#include "plugin/clusters/top.h"
 #include "plugin/commands/commands.h"
 #include "plugin/commands/common.h"
+#include "toolkit/clusters/sql_session.h"
+#include "toolkit/clusters/top.h"
 
 namespace borealis::plugin {
 namespace {

@@ -1,9 +1,9 @@
 // status: one cluster in detail, or a line for each.
 #include <utility>
 
-#include "plugin/clusters/overview.h"
 #include "plugin/commands/commands.h"
 #include "plugin/commands/common.h"
+#include "toolkit/clusters/overview.h"
 
 namespace borealis::plugin {
 namespace {

@@ -1,9 +1,9 @@
-#include "plugin/client/kube_client.h"
+#include "toolkit/client/kube_client.h"
 
 #include <map>
 #include <utility>
 
-#include "plugin/client/http_transport.h"
+#include "toolkit/client/http_transport.h"
 
 namespace borealis::plugin {
 namespace {

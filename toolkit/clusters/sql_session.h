@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/sql_client/connection.h"
-#include "plugin/clusters/forwarder.h"
+#include "toolkit/clusters/forwarder.h"
 
 namespace borealis::plugin {
 

@@ -1,4 +1,4 @@
-#include "plugin/clusters/sql_session.h"
+#include "toolkit/clusters/sql_session.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "plugin/clusters/top.h"
+#include "toolkit/clusters/top.h"
 
 #include <utility>
 

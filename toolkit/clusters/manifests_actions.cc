@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/env/random.h"
-#include "plugin/clusters/manifests.h"
+#include "toolkit/clusters/manifests.h"
 
 namespace borealis::plugin {
 namespace {

@@ -1,4 +1,4 @@
-#include "plugin/client/tunnel.h"
+#include "toolkit/client/tunnel.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "plugin/client/yaml.h"
+#include "toolkit/client/yaml.h"
 
 #include <yaml-cpp/yaml.h>
 

@@ -1,4 +1,4 @@
-#include "plugin/clusters/relay.h"
+#include "toolkit/clusters/relay.h"
 
 #include <optional>
 

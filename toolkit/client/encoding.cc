@@ -1,4 +1,4 @@
-#include "plugin/client/encoding.h"
+#include "toolkit/client/encoding.h"
 
 #include <curl/curl.h>
 #include <openssl/evp.h>

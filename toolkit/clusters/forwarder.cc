@@ -1,4 +1,4 @@
-#include "plugin/clusters/forwarder.h"
+#include "toolkit/clusters/forwarder.h"
 
 #include <atomic>
 #include <list>
@@ -11,8 +11,8 @@
 #include "common/env/thread.h"
 #include "operator/specs/network_policies.h"
 #include "operator/specs/specs.h"
-#include "plugin/clusters/overview.h"
-#include "plugin/clusters/relay.h"
+#include "toolkit/clusters/overview.h"
+#include "toolkit/clusters/relay.h"
 
 namespace borealis::plugin {
 namespace {

@@ -1,5 +1,5 @@
 // The manifests of clusters.
-#include "plugin/clusters/manifests.h"
+#include "toolkit/clusters/manifests.h"
 
 #include <algorithm>
 #include <utility>

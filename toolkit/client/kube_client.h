@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "common/env/clock.h"
-#include "plugin/client/encoding.h"
-#include "plugin/client/kubeconfig.h"
-#include "plugin/client/tunnel.h"
+#include "toolkit/client/encoding.h"
+#include "toolkit/client/kubeconfig.h"
+#include "toolkit/client/tunnel.h"
 
 namespace borealis::plugin {
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "plugin/client/authenticator.h"
-#include "plugin/client/kube_client.h"
+#include "toolkit/client/authenticator.h"
+#include "toolkit/client/kube_client.h"
 
 namespace borealis::plugin {
 

@@ -1,11 +1,11 @@
-#include "plugin/client/kubeconfig.h"
+#include "toolkit/client/kubeconfig.h"
 
 #include <cstdlib>
 #include <sstream>
 #include <utility>
 
-#include "plugin/client/encoding.h"
-#include "plugin/client/yaml.h"
+#include "toolkit/client/encoding.h"
+#include "toolkit/client/yaml.h"
 
 namespace borealis::plugin {
 namespace {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "plugin/client/kube_client.h"
+#include "toolkit/client/kube_client.h"
 
 namespace borealis::plugin {
 

@@ -1,4 +1,4 @@
-#include "plugin/client/http_response.h"
+#include "toolkit/client/http_response.h"
 
 #include <cctype>
 #include <cstdlib>

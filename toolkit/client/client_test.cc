@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "plugin/client/encoding.h"
-#include "plugin/client/tunnel.h"
+#include "toolkit/client/encoding.h"
+#include "toolkit/client/tunnel.h"
 
 namespace borealis::plugin {
 namespace {

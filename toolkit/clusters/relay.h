@@ -9,7 +9,7 @@
 
 #include "common/env/polled_socket.h"
 #include "operator/kube/api.h"
-#include "plugin/client/tunnel.h"
+#include "toolkit/client/tunnel.h"
 
 namespace borealis::plugin {
 

@@ -1,4 +1,4 @@
-#include "plugin/clusters/metrics.h"
+#include "toolkit/clusters/metrics.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "operator/specs/specs.h"
-#include "plugin/client/http_response.h"
+#include "toolkit/client/http_response.h"
 
 namespace borealis::plugin {
 namespace {

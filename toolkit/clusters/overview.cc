@@ -1,4 +1,4 @@
-#include "plugin/clusters/overview.h"
+#include "toolkit/clusters/overview.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "operator/specs/specs.h"
-#include "plugin/clusters/metrics.h"
+#include "toolkit/clusters/metrics.h"
 
 namespace borealis::plugin {
 namespace {

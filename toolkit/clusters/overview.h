@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/client/kube_client.h"
+#include "toolkit/client/kube_client.h"
 
 namespace borealis::plugin {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "plugin/client/kube_client.h"
+#include "toolkit/client/kube_client.h"
 
 namespace borealis::plugin {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "plugin/client/kubeconfig.h"
+#include "toolkit/client/kubeconfig.h"
 
 namespace borealis::plugin {
 

@@ -1,4 +1,4 @@
-#include "plugin/client/authenticator.h"
+#include "toolkit/client/authenticator.h"
 
 #include <unistd.h>
 
@@ -6,7 +6,7 @@
 
 #include "common/env/clock.h"
 #include "common/env/subprocess.h"
-#include "plugin/client/encoding.h"
+#include "toolkit/client/encoding.h"
 
 namespace borealis::plugin {
 namespace {

@@ -1,4 +1,4 @@
-#include "plugin/client/http_transport.h"
+#include "toolkit/client/http_transport.h"
 
 #include <curl/curl.h>
 
@@ -8,8 +8,8 @@
 
 #include "common/env/polled_socket.h"
 #include "common/env/random.h"
-#include "plugin/client/encoding.h"
-#include "plugin/client/http_response.h"
+#include "toolkit/client/encoding.h"
+#include "toolkit/client/http_response.h"
 
 namespace borealis::plugin {
 namespace {

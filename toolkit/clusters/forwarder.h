@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "plugin/client/kube_client.h"
+#include "toolkit/client/kube_client.h"
 
 namespace borealis::plugin {
 
