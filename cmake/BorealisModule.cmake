@@ -3,6 +3,8 @@
 #   [EXTERNAL library...]   names from BorealisDependencies.cmake, part of this module's interface
 #   [PRIVATE_EXTERNAL ...]  the same, hidden from the module's users
 #   [TEST_DEPS module...]   what only its unit tests use
+#   [DOUBLES file...]       sources of test doubles. They form a library of their own, which this module's
+#                           tests link, and which others name as <name>_doubles
 #   [TEST_SECONDS n]        the maximum for its unit tests (default 60)
 #   [NO_UNITY file...]      sources that are compiled alone, not in a unity batch
 #   [OPTIMIZE_TESTS]        for unit tests that compute for long; others are compiled at -O0
@@ -17,13 +19,15 @@ define_property(GLOBAL PROPERTY BOREALIS_MODULES BRIEF_DOCS "name;directory;deps
 
 function(borealis_module name)
   cmake_parse_arguments(M "OPTIMIZE_TESTS" "TEST_SECONDS"
-                        "DEPS;EXTERNAL;PRIVATE_EXTERNAL;TEST_DEPS;PROTO;NO_UNITY" ${ARGN})
+                        "DEPS;EXTERNAL;PRIVATE_EXTERNAL;TEST_DEPS;PROTO;NO_UNITY;DOUBLES" ${ARGN})
   if(M_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "borealis_module(${name}): unknown arguments ${M_UNPARSED_ARGUMENTS}")
   endif()
   file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   set(sources ${all_sources})
   list(FILTER sources EXCLUDE REGEX "(_test|_bench|_fuzz|/main)\\.cc$")
+  list(TRANSFORM M_DOUBLES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+  list(REMOVE_ITEM sources ${M_DOUBLES})
   set(tests ${all_sources})
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
   set(benches ${all_sources})
@@ -79,6 +83,12 @@ function(borealis_module name)
     target_link_libraries(borealis_${name} INTERFACE ${deps} ${external})
   endif()
 
+  if(M_DOUBLES)
+    add_library(borealis_${name}_doubles STATIC ${M_DOUBLES})
+    target_link_libraries(borealis_${name}_doubles PUBLIC borealis_${name})
+    list(APPEND test_deps borealis_${name}_doubles)
+  endif()
+
   if(tests)
     add_executable(${name}_test ${tests})
     target_include_directories(${name}_test PRIVATE ${CMAKE_SOURCE_DIR})
@@ -110,6 +120,10 @@ function(borealis_module name)
   string(JOIN "," external_text ${M_EXTERNAL} ${M_PRIVATE_EXTERNAL})
   set_property(GLOBAL APPEND PROPERTY BOREALIS_MODULES
     "${name} ${directory} deps=${deps_text} test_deps=${test_deps_text} external=${external_text}")
+  if(M_DOUBLES)
+    set_property(GLOBAL APPEND PROPERTY BOREALIS_MODULES
+      "${name}_doubles ${directory} deps=${name} test_deps= external=")
+  endif()
 endfunction()
 
 # borealis_program(target output SOURCES main.cc DEPS modules): one of the shipped programs.

@@ -1,4 +1,5 @@
 borealis_module(kube
   DEPS base env
   EXTERNAL json
-  PRIVATE_EXTERNAL cpprest yaml openssl threads)
+  PRIVATE_EXTERNAL cpprest yaml openssl threads
+  DOUBLES testing/fake_api.cc)

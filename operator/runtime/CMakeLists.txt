@@ -1,2 +1,2 @@
 borealis_module(runtime DEPS base env obs kube EXTERNAL json
-  TEST_DEPS testing)
+  TEST_DEPS kube_doubles testing)

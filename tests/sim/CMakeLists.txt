@@ -1,6 +1,6 @@
 borealis_define_planted_bugs()
 
 # The simulator (docs/design/simulator.md): scripts/sim.
-borealis_module(sim DEPS base wire leases env rpc obs raft log apply mvcc replica service testing
+borealis_module(sim DEPS base wire leases env rpc obs raft log apply mvcc mvcc_doubles replica service testing
                 NO_UNITY allocator.cc)
 borealis_program(borealis-sim SOURCES main.cc allocator.cc DEPS sim env base)
