@@ -85,6 +85,13 @@ if(BOREALIS_PROFILE)
   endif()
 endif()
 
+# Releases are built as Release or with a profile. They lack the faults that tests turn on at run
+# time (common/base/test_build.h).
+if(CMAKE_BUILD_TYPE STREQUAL Release OR BOREALIS_PROFILE)
+  set(BOREALIS_SHIPPED ON)
+  add_compile_definitions(BOREALIS_SHIPPED=1)
+endif()
+
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT BOREALIS_PROFILE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # base_dir and no hashed directory: clones at different paths share the cache.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <deque>
 
+#include "common/base/test_build.h"
+
 namespace borealis::backup {
 namespace {
 
@@ -57,8 +59,8 @@ Result<LogArchiver::Collected> LogArchiver::CollectFrom(MemberLink* member) {
     for (const ByteView entry : data.entries) {
       const Result<wire::EntryView> view = wire::ParseEntry(entry);
       if (view.ok()) segment.end.time = std::max(segment.end.time, view->time);
-      const bool dropped =
-          view.ok() && view->type == wire::EntryType::kCommit && std::exchange(drop_entry_, false);
+      const bool dropped = kTestBuild && view.ok() && view->type == wire::EntryType::kCommit &&
+                           std::exchange(drop_entry_, false);
       segment.entries.push_back(dropped ? ByteView() : entry);
     }
     segment.end.index = segment.end.index.Plus(data.entries.size());

@@ -6,6 +6,7 @@
 
 #include "backup/main/crashing_store.h"
 #include "backup/main/daemon.h"
+#include "common/base/test_build.h"
 #include "common/env/process.h"
 #include "common/obs/http.h"
 #include "common/obs/process_metrics.h"
@@ -23,7 +24,9 @@ Result<std::unique_ptr<ObjectStore>> OpenStore(const Flags& flags) {
   } else if (!flags.directory.empty()) {
     store = MakeDirectoryStore(&env::PosixFileSystem(), flags.directory);
   }
-  if (flags.fault_crash_at > 0) return CrashAtStep(std::move(store), flags.fault_crash_at);
+  if constexpr (kTestBuild) {
+    if (flags.fault_crash_at > 0) return CrashAtStep(std::move(store), flags.fault_crash_at);
+  }
   return store;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/test_build.h"
 #include "common/env/give_way.h"
 #include "common/wire/keys.h"
 
@@ -74,7 +75,7 @@ void Pool::SetCapacity(size_t bytes) {
 // ---- the stream
 
 void Pool::OnApplied(const wire::StreamRequest& request) {
-  if (options_.ignore_large_transactions) {
+  if (kTestBuild && options_.ignore_large_transactions) {
     return cache_.Apply({request.version, request.txn, request.own, request.accesses});
   }
   cache_.Apply(request);

@@ -1,6 +1,7 @@
 // The messages are those of "Logical Replication Message Formats" in PostgreSQL 15's manual.
 #include "writer-node/replication/pgoutput.h"
 
+#include "common/base/test_build.h"
 #include "common/sql/io.h"
 
 namespace borealis::replication {
@@ -61,7 +62,7 @@ sql::SqlStatus PgOutput::SendRecord(const catalog::FeedRecord& record) {
   }
   SQL_ASSIGN_OR_RETURN(SubscribedTable* const table, Described(record.table));
   SQL_ASSIGN_OR_RETURN(const Bytes message, table->MessageFor(record));
-  if (message.empty() || ++changes_ == subscription_.skipped_change) return {};
+  if (message.empty() || (kTestBuild && ++changes_ == subscription_.skipped_change)) return {};
   SQL_RETURN_IF_ERROR(Introduce(*table));
   return sink_(position_, message);
 }
