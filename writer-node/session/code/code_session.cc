@@ -104,6 +104,9 @@ std::unique_ptr<executor::RowStore> CodeSession::NewRowStore() {
 
 sql::SqlStatus CodeSession::Nest(bool keeps_snapshot, const plpgsql::Work& work) {
   env::HoldLoopLock();
+  // Bind runs the checks of its parameters' domains, also while there is no transaction yet. One is
+  // started only if they need it, as the statement can then no longer run again after a conflict.
+  SQL_RETURN_IF_ERROR(session_.block_.StartImplicit());
   const size_t written_tables = session_.sequences_.MarkWrittenTables();
   sql::SqlStatus status;
   {
@@ -158,6 +161,7 @@ sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
 sql::SqlStatus CodeSession::InSubtransaction(const plpgsql::Work& work) {
   env::HoldLoopLock();
   TransactionBlock& block = session_.block_;
+  SQL_RETURN_IF_ERROR(block.StartImplicit());  // as in Nest()
   SQL_RETURN_IF_ERROR(block.BeginSubtransaction());
   sql::SqlStatus status = work();
   block.EndSubtransaction(status.ok());
