@@ -7,7 +7,9 @@ from collections.abc import Iterator, Mapping
 # All programs build on these folders, so they include nothing else.
 FOUNDATION = {"common", "proto"}
 # Code that stands in for the product in tests.
-DOUBLES = re.compile(r"(^|/)(testing|fake_storage|tests)/|_test_util\.h$|/(memory_store|test_files)\.")
+DOUBLES = re.compile(
+    r"(^|/)(testing|fake_storage|tests)/|_test_util\.h$|/(memory_store|test_files)\."
+)
 # Code that is linked into no shipped program, beside the doubles.
 TESTS = re.compile(r"_(test|bench|fuzz)\.cc$|^storage-node/main/test_")
 INCLUDE = re.compile(r'\s*#\s*include\s+["<]([^">]+)[">]')
