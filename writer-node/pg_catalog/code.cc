@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/sql/extensions/extension_types.h"
 #include "common/sql/functions.h"
 #include "common/sql/io.h"
 #include "writer-node/catalog/builtin_extensions.h"
@@ -261,7 +262,11 @@ void ListExtensionDependencies(const CatalogSnapshot& catalog, const ExtensionDe
   depend(self, {sql::ObjectClass::kSchema, extension.schema_oid}, 'n');
   for (const Oid other : extension.required)
     depend(self, {sql::ObjectClass::kExtension, other}, 'n');
-  // Without these rows, pg_dump would take the classes for the user's and try to dump them.
+  // Its type and operator classes are built in. Without these rows, pg_dump would take them for the
+  // user's and try to dump them.
+  const sql::TypeInfo* type = sql::FindType(std::string_view(extension.name));
+  if (type != nullptr && sql::ExtensionOfType(type->oid) == extension.name)
+    depend({sql::ObjectClass::kType, type->oid}, self, 'e');
   for (const OperatorClassEntry& entry : OperatorClassEntries()) {
     if (entry.extension == extension.name)
       depend({sql::ObjectClass::kOperatorClass, entry.oid}, self, 'e');
