@@ -1,0 +1,76 @@
+#include "writer-node/sql_printer/print_view.h"
+
+#include "common/sql/sqlstate.h"
+#include "writer-node/catalog/view_definition.h"
+#include "writer-node/catalog/virtual_objects.h"
+#include "writer-node/parser/parser.h"
+#include "writer-node/sql_printer/print_query.h"
+
+namespace borealis::binder {
+
+sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
+                                      const catalog::SnapshotPtr& catalog,
+                                      const catalog::TableDescriptor& view, bool pretty) {
+  const std::optional<catalog::PinnedQuery> pinned = catalog::DecodeViewDefinition(view.view.sql);
+  if (!pinned) {
+    return sql::SqlStatus("XX001", "the definition of view \"" + view.name + "\" cannot be read");
+  }
+  SQL_ASSIGN_OR_RETURN(const auto parsed, parser::Parse(pinned->sql));
+  std::vector<BoundColumn> outputs;
+  std::vector<std::string> names;
+  for (const catalog::ColumnDescriptor& column : catalog::VisibleColumns(view)) {
+    outputs.push_back({-1, column.name, column.type()});
+    names.push_back(column.name);
+  }
+  BindOptions options;
+  options.catalog = catalog;
+  options.search_path = pinned->search_path;
+  Binder binder(options);
+  binder.view_ = &*pinned;
+  binder.defining_view_ = true;  // it may read materialized views that are not populated
+  QueryPrinter printer(session, binder, pinned->sql, pretty);
+  // The text as it was written, with the present names, serves where the printer gives up. It means
+  // the same, but lacks PostgreSQL's layout.
+  const auto as_written = [&] {
+    return " " + catalog::ViewQueryText(view.view.sql, *catalog, names) + ";";
+  };
+  try {
+    printer.PrintQuery(static_cast<const parser::SelectStmt&>(*parsed[0].statement), nullptr,
+                       QueryPrinter::Names::kGiven, outputs);
+  } catch (const UnprintableQuery&) {
+    return as_written();
+  } catch (const BindFailure&) {
+    return as_written();
+  }
+  return printer.Take() + ";";
+}
+
+sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,
+                                                 const catalog::SnapshotPtr& catalog,
+                                                 const catalog::ViewDefinition& condition,
+                                                 bool pretty) {
+  const std::optional<catalog::PinnedQuery> decoded = catalog::DecodeViewDefinition(condition.sql);
+  if (!decoded)
+    return sql::SqlStatus(sql::sqlstate::kDataCorrupted,
+                          "the condition of a policy cannot be read");
+  const catalog::PinnedQuery& pinned = *decoded;
+  SQL_ASSIGN_OR_RETURN(const auto parsed, parser::Parse(pinned.sql));
+  BindOptions options;
+  options.catalog = catalog;
+  options.search_path = pinned.search_path;
+  Binder binder(options);
+  binder.view_ = &pinned;
+  binder.defining_view_ = true;
+  QueryPrinter printer(session, binder, pinned.sql, pretty);
+  const std::string as_written = pinned.sql.substr(pinned.sql.find(" WHERE ") + sizeof(" WHERE"));
+  try {
+    printer.PrintCondition(static_cast<const parser::SelectStmt&>(*parsed[0].statement));
+  } catch (const UnprintableQuery&) {
+    return as_written;
+  } catch (const BindFailure&) {
+    return as_written;
+  }
+  return printer.Take();
+}
+
+}  // namespace borealis::binder
