@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "writer-node/catalog/definition_fence.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/past.h"
 
@@ -261,7 +262,7 @@ Result<SnapshotPtr> Catalog::ForTxn(txn::Txn* txn) {
 // ---- what DML records
 
 Status Catalog::UseTable(txn::Txn* txn, const TableDescriptor& table) {
-  return table.is_virtual ? Status::Ok() : txn->UseDefinition(table.id, /*may_change=*/true);
+  return UseDefinition(txn, table, /*may_change=*/true);
 }
 
 Status Catalog::UseSequence(txn::Txn* txn, const SequenceDescriptor& sequence) {

@@ -1,31 +1,33 @@
 // Stores and removes descriptors, with the accesses that keep concurrent DDL consistent.
 //
-// An object holds KEY SHARE on the row of each object that it refers to. Changing that row takes
-// NO KEY UPDATE and deleting it takes UPDATE, so that, as with a foreign key, a reference and a
-// deletion cannot both commit, whereas a reference and a GRANT can. Tables and sequences are always
-// written under UPDATE.
+// Why no reference is left dangling. A transaction that gives an object a new reference holds KEY
+// SHARE on the row of what it refers to (a pin). Deleting that row, or changing it so that the
+// reference would be wrong, takes UPDATE; any other change takes NO KEY UPDATE. As with a foreign
+// key, a new reference and a removal cannot both commit, whereas a new reference and a GRANT can.
+// A reference that was committed before needs no pin: DROP and RENAME see it, and either fail or
+// write the row of the referring object, which conflicts with every other change of that object.
+//
+// Each of these accesses follows a lock of the same strength across writers:
+//
+//   access          lock of the row           table lock of a relation
+//   KEY SHARE       ACCESS SHARE              ACCESS SHARE
+//   NO KEY UPDATE   SHARE UPDATE EXCLUSIVE    SHARE UPDATE EXCLUSIVE or more, instead of the row's
+//   UPDATE          ACCESS EXCLUSIVE          the same; ACCESS EXCLUSIVE makes the row's needless
+//
+// The locks only turn a conflict into a wait. They leave no record in the log, and the argument
+// above holds if one is lost, or if the other transaction takes none.
 #include "writer-node/catalog/ddl.h"
 
 #include <algorithm>
 #include <set>
 
-#include "writer-node/catalog/encoding.h"
 #include "writer-node/txn/local_tables.h"
 
 namespace borealis::catalog {
 namespace {
 
 using wire::AccessKind;
-
-std::string Describe(std::string_view kind, std::string_view name) {
-  return std::string(kind) + " \"" + std::string(name) + "\"";
-}
-
-Bytes OidValue(Oid oid) {
-  Bytes out;
-  PutU32(&out, oid);
-  return out;
-}
+using wire::LockKind;
 
 std::set<IndexId> StoredIndexes(const TableDescriptor* table) {
   if (table == nullptr || !table->has_storage()) return {};
@@ -34,11 +36,24 @@ std::set<IndexId> StoredIndexes(const TableDescriptor* table) {
   return ids;
 }
 
-// Objects store the name of their schema, and expressions the names of types: a rename must not
-// commit beside a new reference to the old name.
+// Returns whether other sessions can use the object: it is committed, and not temporary.
 template <typename T>
-AccessKind WriteKind(const T* old, const T& now) {
-  return old != nullptr && old->name == now.name ? AccessKind::kNoKeyUpdate : AccessKind::kUpdate;
+bool IsSharedObject(const CatalogSnapshot& committed, const T& object) {
+  const Oid schema_oid = std::is_same_v<T, SchemaDescriptor> ? object.oid : SchemaOidOf(object);
+  const SchemaDescriptor* schema = committed.FindSchemaByOid(schema_oid);
+  return KindOf<T>::Find(committed, object.oid) != nullptr &&
+         (schema == nullptr || !schema->temporary_of);
+}
+
+bool HaveSamePublications(const CatalogSnapshot& a, const CatalogSnapshot& b) {
+  const auto all_in = [](const CatalogSnapshot& some, const CatalogSnapshot& other) {
+    bool all = true;
+    for (const auto& [oid, publication] : some.publications()) {
+      all = all && other.FindPublicationByOid(oid) == publication;
+    }
+    return all;
+  };
+  return all_in(a, b) && all_in(b, a);
 }
 
 }  // namespace
@@ -48,142 +63,192 @@ Result<SnapshotPtr> Ddl::View(Oid database) {
   return snapshot->ForDatabase(database);
 }
 
-Status Ddl::AssignOid(Oid* oid) {
-  if (*oid != 0) return Status::Ok();
-  ASSIGN_OR_RETURN(*oid, catalog_->NewOid());
-  return Status::Ok();
+// ---- locks and pins
+
+template <typename T>
+Status Ddl::LockToWrite(const T& object, AccessKind access) {
+  if (!txn_->waits()) return Status::Ok();
+  ASSIGN_OR_RETURN(const Version version, txn_->EnsureSnapshot());
+  ASSIGN_OR_RETURN(const SnapshotPtr committed, catalog_->At(version));
+  if (!IsSharedObject(*committed->ForDatabase(DatabaseOidOf(object)), object)) return Status::Ok();
+  const bool excludes_pins = access == AccessKind::kUpdate;
+  if constexpr (KindOf<T>::kIsRelation) {
+    RETURN_IF_ERROR(locks_.LockRelation(object.id, LockKind::kShareUpdateExclusive));
+    if (!excludes_pins || locks_.Holds(object.id, LockKind::kAccessExclusive)) return Status::Ok();
+  }
+  return locks_.LockRow(KindOf<T>::Key(object), excludes_pins ? LockKind::kAccessExclusive
+                                                              : LockKind::kShareUpdateExclusive);
 }
 
-Status Ddl::Pin(const Bytes& key) {
-  return txn_->Lock(key, AccessKind::kKeyShare).status();
+Status Ddl::LockToChange(AllKinds::ConstPointer object) {
+  return std::visit([this](const auto* o) { return LockToWrite(*o, AccessKind::kNoKeyUpdate); },
+                    object);
 }
 
-Status Ddl::PinRoles(Oid owner, const Acl& acl) {
-  std::set<Oid> roles{owner};
-  for (const AclItem& item : acl.value_or(std::vector<AclItem>())) {
-    roles.insert({item.grantee, item.grantor});
-  }
-  for (const Oid role : roles) {
-    if (role >= kFirstUserOid) RETURN_IF_ERROR(Pin(RoleKey(role)));
-  }
-  return Status::Ok();
+Status Ddl::LockToRemove(AllKinds::ConstPointer object) {
+  return std::visit([this](const auto* o) { return LockToWrite(*o, AccessKind::kUpdate); }, object);
+}
+
+template <typename T>
+Status Ddl::LockToPin(const T& object) {
+  TableId relation;
+  if constexpr (KindOf<T>::kIsRelation) relation = object.id;
+  // ExcludeNewTables() locks the rows of databases and schemas without changing them.
+  constexpr bool kHoldsTables =
+      std::is_same_v<T, SchemaDescriptor> || std::is_same_v<T, DatabaseDescriptor>;
+  const Oid database = std::is_same_v<T, DatabaseDescriptor> ? object.oid : DatabaseOidOf(object);
+  const auto differs = [&](const CatalogSnapshot& before, const CatalogSnapshot& now) {
+    const SnapshotPtr first = before.ForDatabase(database);
+    const SnapshotPtr second = now.ForDatabase(database);
+    const T* const was = KindOf<T>::Find(*first, object.oid);
+    const T* const is = KindOf<T>::Find(*second, object.oid);
+    return was != nullptr && (is == nullptr || *was != *is ||
+                              (kHoldsTables && !HaveSamePublications(*first, *second)));
+  };
+  return locks_.Pin(KindOf<T>::Key(object), relation, differs);
+}
+
+Status Ddl::LockSchemaToUse(const SchemaDescriptor& schema) {
+  return LockToPin(schema);
+}
+
+template <typename T>
+Status Ddl::Pin(const T& object) {
+  RETURN_IF_ERROR(LockToPin(object));
+  return txn_->Lock(KindOf<T>::Key(object), AccessKind::kKeyShare).status();
 }
 
 Status Ddl::PinObject(const CatalogSnapshot& catalog, Oid oid) {
   if (oid < kFirstUserOid) return Status::Ok();
-  if (const TypePtr type = catalog.FindTypeByOid(oid)) return Pin(TypeKey(type->oid));
-  if (const TablePtr table = catalog.FindTableByRowType(oid)) return Pin(TableKey(table->id));
-  if (const TablePtr table = catalog.FindTableByOid(oid)) return Pin(TableKey(table->id));
-  if (const SequencePtr s = catalog.FindSequenceByOid(oid)) return Pin(SequenceKey(s->id));
-  if (catalog.FindRoutineByOid(oid)) return Pin(RoutineKey(oid));
-  return catalog.FindCollationByOid(oid) ? Pin(CollationKey(oid)) : Status::Ok();
+  if (const TablePtr table = catalog.FindTableByRowType(oid)) return Pin(*table);
+  return AllKinds::WithObject<Status>(catalog, oid, [this](const auto& o) { return Pin(o); });
 }
 
-Status Ddl::PinReferences(const CatalogSnapshot& catalog, const TableDescriptor& table) {
-  RETURN_IF_ERROR(Pin(SchemaKey(table.schema_oid, table.database)));
-  RETURN_IF_ERROR(PinRoles(table.owner, table.acl));
-  for (const ColumnDescriptor& column : table.columns) {
-    RETURN_IF_ERROR(PinRoles(0, column.acl));
-    RETURN_IF_ERROR(PinObject(catalog, column.type_oid));
-    RETURN_IF_ERROR(PinObject(catalog, column.collation));
+Status Ddl::PinNewReferences(const CatalogSnapshot& catalog, const ObjectReferences& old,
+                             const ObjectReferences& now) {
+  if (now.database != old.database) RETURN_IF_ERROR(Pin(catalog.database()));
+  for (const Oid oid : now.schemas) {
+    const SchemaDescriptor* schema = catalog.FindSchemaByOid(oid);
+    if (schema != nullptr && !old.schemas.contains(oid)) RETURN_IF_ERROR(Pin(*schema));
   }
-  RETURN_IF_ERROR(PinCode(catalog, table));
-  for (const Oid object : table.view.objects) RETURN_IF_ERROR(PinObject(catalog, object));
-  for (const ViewRelation& relation : table.view.relations) {
-    RETURN_IF_ERROR(PinObject(catalog, relation.oid));
+  for (const Oid oid : now.objects) {
+    if (!old.objects.contains(oid)) RETURN_IF_ERROR(PinObject(catalog, oid));
+  }
+  return Status::Ok();
+}
+
+Status Ddl::KeepRoleUnchanged(Oid role) {
+  RETURN_IF_ERROR(locks_.LockRow(RoleKey(role), LockKind::kTableShare));
+  return txn_->AddRead(RoleKey(role));
+}
+
+// A table that is created in a schema, or moved there, pins the schema, and a new schema its
+// database.
+Status Ddl::ExcludeNewTables(const PublicationDescriptor& publication) {
+  std::vector<Bytes> keys;
+  for (const PublishedSchema& entry : publication.schemas) {
+    keys.push_back(SchemaKey(entry.schema, publication.database));
+  }
+  if (publication.all_tables) {
+    keys.push_back(DatabaseKey(publication.database));
+    ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(publication.database));
+    for (const auto& [oid, schema] : catalog->schemas()) {
+      if (!schema.temporary_of) keys.push_back(SchemaKey(oid, publication.database));
+    }
+  }
+  for (const Bytes& key : keys) {
+    RETURN_IF_ERROR(locks_.LockRow(key, LockKind::kAccessExclusive));
+    RETURN_IF_ERROR(txn_->Lock(key, AccessKind::kUpdate).status());
   }
   return Status::Ok();
 }
 
 // ---- names
 
-Status Ddl::MoveNames(const std::vector<NameEntry>& old, const std::vector<NameEntry>& now) {
-  const auto find = [](const std::vector<NameEntry>& entries, const Bytes& key) {
-    return std::ranges::find(entries, key, &NameEntry::key);
+Status Ddl::NameIsTaken(const ReservedName& name) {
+  relation_name_was_taken_ = name.noun == kRelationNoun;
+  return AlreadyExists(std::string(name.noun) + " \"" + name.name + "\" already exists");
+}
+
+Status Ddl::LockNames(AllKinds::ConstPointer object) {
+  const auto names_of = []<typename T>(const T* o) { return KindOf<T>::Names(*o); };
+  for (const ReservedName& name : std::visit(names_of, object)) {
+    ASSIGN_OR_RETURN(const bool free, txn_->LockName(name.key));
+    if (!free) return NameIsTaken(name);
+  }
+  return Status::Ok();
+}
+
+// Deletes the name rows that only `old` has, and writes those that only `now` has.
+Status Ddl::MoveNames(const std::vector<ReservedName>& old, const std::vector<ReservedName>& now) {
+  const auto find = [](const std::vector<ReservedName>& entries, const Bytes& key) {
+    return std::ranges::find(entries, key, &ReservedName::key);
   };
-  for (const NameEntry& entry : old) {
+  for (const ReservedName& entry : old) {
     if (find(now, entry.key) != now.end()) continue;
     RETURN_IF_ERROR(txn_->Delete(entry.key, AccessKind::kUpdate));
   }
-  for (const NameEntry& entry : now) {
-    if (&*find(now, entry.key) != &entry) return AlreadyExists(entry.what + " already exists");
+  for (const ReservedName& entry : now) {
+    if (&*find(now, entry.key) != &entry) return NameIsTaken(entry);
     const auto before = find(old, entry.key);
     if (before != old.end() && before->value == entry.value) continue;
     if (before == old.end()) {
       ASSIGN_OR_RETURN(const bool free, txn_->LockName(entry.key));
-      if (!free) return AlreadyExists(entry.what + " already exists");
+      if (!free) return NameIsTaken(entry);
     }
     RETURN_IF_ERROR(txn_->Lock(entry.key, AccessKind::kUpdate).status());
     if (before == old.end()) {
       ASSIGN_OR_RETURN(const auto taken, txn_->Get(entry.key));
-      if (taken) return AlreadyExists(entry.what + " already exists");
+      if (taken) return NameIsTaken(entry);
     }
     RETURN_IF_ERROR(txn_->Put(entry.key, entry.value, AccessKind::kUpdate));
   }
   return Status::Ok();
 }
 
-std::vector<Ddl::NameEntry> Ddl::NamesOf(const TableDescriptor* table) {
-  std::vector<NameEntry> out;
-  if (table == nullptr) return out;
-  const Oid scope = NameScope(table->database, table->schema_oid);
-  const auto add = [&](const std::string& name, char kind, IndexId index) {
-    out.push_back({NameKey(scope, name), Encode(NameRow{kind, table->id, index}),
-                   Describe("relation", name)});
-  };
-  add(table->name, 'r', IndexId());
-  if (table->has_primary_key()) add(table->primary.name, 'i', table->primary.id);
-  for (const IndexDescriptor& index : table->secondary) add(index.name, 'i', index.id);
-  out.push_back({ObjectNameKey('t', scope, table->name), OidValue(table->RowTypeOid()),
-                 Describe("type", table->name)});
-  return out;
+// ---- objects of any kind
+
+template <typename T>
+Status Ddl::Store(T* object) {
+  using Kind = KindOf<T>;
+  ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(DatabaseOidOf(*object)));
+  const T* const old = object->oid != 0 ? Kind::Find(*catalog, object->oid) : nullptr;
+  const AccessKind access = old != nullptr && Kind::KeepsReferencesToIt(*old, *object)
+                                ? AccessKind::kNoKeyUpdate
+                                : AccessKind::kUpdate;
+  if (old != nullptr) RETURN_IF_ERROR(LockToWrite(*old, access));
+  for (Oid* const oid : Kind::Oids(object, old == nullptr)) {
+    if (*oid != 0) continue;
+    ASSIGN_OR_RETURN(*oid, catalog_->NewOid());
+  }
+  if constexpr (requires { BeforeStore(*catalog, old, object); }) {
+    RETURN_IF_ERROR(BeforeStore(*catalog, old, object));
+  }
+  const bool pins_all = old == nullptr || Kind::RenewsItsReferences(*old, *object);
+  RETURN_IF_ERROR(PinNewReferences(*catalog, pins_all ? ObjectReferences() : Kind::References(*old),
+                                   Kind::References(*object)));
+  RETURN_IF_ERROR(txn_->Put(Kind::Key(*object), Encode(*object), access));
+  return MoveNames(old != nullptr ? Kind::Names(*old) : std::vector<ReservedName>(),
+                   Kind::Names(*object));
 }
 
-std::vector<Ddl::NameEntry> Ddl::NamesOf(const SequenceDescriptor* sequence) {
-  if (sequence == nullptr) return {};
-  return {{NameKey(NameScope(sequence->database, sequence->schema_oid), sequence->name),
-           Encode(NameRow{'S', sequence->id, IndexId()}), Describe("relation", sequence->name)}};
+template <typename T>
+Status Ddl::Erase(const T& object) {
+  RETURN_IF_ERROR(txn_->Delete(KindOf<T>::Key(object), AccessKind::kUpdate));
+  if constexpr (requires { AfterErase(object); }) RETURN_IF_ERROR(AfterErase(object));
+  return MoveNames(KindOf<T>::Names(object), {});
 }
 
-std::vector<Ddl::NameEntry> Ddl::NamesOf(const TypeDescriptor* type) {
-  if (type == nullptr) return {};
-  return {{ObjectNameKey('t', NameScope(type->database, type->schema_oid), type->name),
-           OidValue(type->oid), Describe("type", type->name)}};
+Status Ddl::Put(AllKinds::Pointer object) {
+  return std::visit([this](auto* o) { return Store(o); }, object);
 }
 
-std::vector<Ddl::NameEntry> Ddl::NamesOf(const CollationDescriptor* collation) {
-  if (collation == nullptr) return {};
-  const Oid scope = NameScope(collation->database, collation->schema_oid);
-  return {{ObjectNameKey('c', scope, collation->name), OidValue(collation->oid),
-           Describe("collation", collation->name)}};
-}
-
-std::vector<Ddl::NameEntry> Ddl::NamesOf(const SchemaDescriptor* schema) {
-  if (schema == nullptr) return {};
-  return {{ObjectNameKey('n', schema->database, schema->name), OidValue(schema->oid),
-           Describe("schema", schema->name)}};
-}
-
-std::vector<Ddl::NameEntry> Ddl::NamesOf(const DatabaseDescriptor* database) {
-  if (database == nullptr) return {};
-  return {{ObjectNameKey('d', 0, database->name), OidValue(database->oid),
-           Describe("database", database->name)}};
-}
-
-std::vector<Ddl::NameEntry> Ddl::NamesOf(const RoleDescriptor* role) {
-  if (role == nullptr) return {};
-  return {{RoleNameKey(role->name), OidValue(role->oid), Describe("role", role->name)}};
+Status Ddl::Remove(AllKinds::ConstPointer object) {
+  RETURN_IF_ERROR(LockToRemove(object));
+  return std::visit([this](const auto* o) { return Erase(*o); }, object);
 }
 
 // ---- roles, databases and schemas
-
-Status Ddl::Put(RoleDescriptor* role) {
-  RETURN_IF_ERROR(AssignOid(&role->oid));
-  ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(kDefaultDatabaseOid));
-  for (const RoleMembership& of : role->member_of) RETURN_IF_ERROR(PinRoles(of.role, {}));
-  RETURN_IF_ERROR(MoveNames(NamesOf(catalog->FindRoleByOid(role->oid).get()), NamesOf(role)));
-  return txn_->Put(RoleKey(role->oid), Encode(*role), AccessKind::kNoKeyUpdate);
-}
 
 Status Ddl::PutRole(RoleDescriptor role) {
   ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(kDefaultDatabaseOid));
@@ -192,27 +257,20 @@ Status Ddl::PutRole(RoleDescriptor role) {
   return Put(&role);
 }
 
-Status Ddl::Remove(const RoleDescriptor& role) {
-  RETURN_IF_ERROR(txn_->Delete(RoleKey(role.oid), AccessKind::kUpdate));
-  return MoveNames(NamesOf(&role), {});
+// The database of release 0.1 has no name row.
+Status Ddl::BeforeStore(const CatalogSnapshot& catalog, const DatabaseDescriptor*,
+                        DatabaseDescriptor* database) {
+  const DatabasePtr named = catalog.FindDatabase(database->name);
+  if (named == nullptr || named->oid == database->oid) return Status::Ok();
+  return NameIsTaken(KindOf<DatabaseDescriptor>::Names(*database)[0]);
 }
 
-Status Ddl::Put(DatabaseDescriptor* database) {
-  RETURN_IF_ERROR(AssignOid(&database->oid));
-  ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(kDefaultDatabaseOid));
-  // The database of release 0.1 has no name row.
-  const DatabasePtr named = catalog->FindDatabase(database->name);
-  if (named != nullptr && named->oid != database->oid) {
-    return AlreadyExists(Describe("database", database->name) + " already exists");
-  }
-  RETURN_IF_ERROR(PinRoles(database->owner, database->acl));
-  for (DefaultAcl& entry : database->default_acls) {
-    RETURN_IF_ERROR(AssignOid(&entry.oid));
-    RETURN_IF_ERROR(PinRoles(entry.role, entry.acl));
-  }
-  RETURN_IF_ERROR(
-      MoveNames(NamesOf(catalog->FindDatabaseByOid(database->oid).get()), NamesOf(database)));
-  return txn_->Put(DatabaseKey(database->oid), Encode(*database), AccessKind::kNoKeyUpdate);
+// Nor have its schemas.
+Status Ddl::BeforeStore(const CatalogSnapshot& catalog, const SchemaDescriptor*,
+                        SchemaDescriptor* schema) {
+  const SchemaDescriptor* named = catalog.FindSchema(schema->name);
+  if (named == nullptr || named->oid == schema->oid) return Status::Ok();
+  return NameIsTaken(KindOf<SchemaDescriptor>::Names(*schema)[0]);
 }
 
 Status Ddl::CreateDatabase(DatabaseDescriptor* database, Oid public_owner, const Acl& public_acl) {
@@ -229,94 +287,19 @@ Status Ddl::CreateDatabase(DatabaseDescriptor* database, Oid public_owner, const
   return Status::Ok();
 }
 
-Status Ddl::Remove(const DatabaseDescriptor& database) {
-  RETURN_IF_ERROR(txn_->Delete(DatabaseKey(database.oid), AccessKind::kUpdate));
+// The database has no sessions, so its contents need no locks.
+Status Ddl::AfterErase(const DatabaseDescriptor& database) {
   ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(database.oid));
-  for (const auto& [oid, schema] : catalog->schemas()) RETURN_IF_ERROR(RemoveWithContents(schema));
-  for (const auto& [oid, publication] : catalog->publications()) {
-    RETURN_IF_ERROR(Remove(*publication));
-  }
-  return MoveNames(NamesOf(&database), {});
-}
-
-Status Ddl::Put(SchemaDescriptor* schema) {
-  RETURN_IF_ERROR(AssignOid(&schema->oid));
-  ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(schema->database));
-  // The schemas of release 0.1 have no name rows.
-  const SchemaDescriptor* named = catalog->FindSchema(schema->name);
-  if (named != nullptr && named->oid != schema->oid) {
-    return AlreadyExists(Describe("schema", schema->name) + " already exists");
-  }
-  const SchemaDescriptor* old = catalog->FindSchemaByOid(schema->oid);
-  RETURN_IF_ERROR(Pin(DatabaseKey(schema->database)));
-  RETURN_IF_ERROR(PinRoles(schema->owner, schema->acl));
-  RETURN_IF_ERROR(MoveNames(NamesOf(old), NamesOf(schema)));
-  return txn_->Put(SchemaKey(schema->oid, schema->database), Encode(*schema),
-                   WriteKind(old, *schema));
-}
-
-Status Ddl::Remove(const SchemaDescriptor& schema) {
-  RETURN_IF_ERROR(txn_->Delete(SchemaKey(schema.oid, schema.database), AccessKind::kUpdate));
-  return MoveNames(NamesOf(&schema), {});
+  return KindsInDatabase::ForEachObject<Status>(*catalog,
+                                                [this](const auto& o) { return Erase(o); });
 }
 
 Status Ddl::RemoveWithContents(const SchemaDescriptor& schema) {
   ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(schema.database));
-  const auto remove_all = [&](const auto& objects) -> Status {
-    for (const auto& [id, object] : objects) {
-      if (object->schema_oid == schema.oid) RETURN_IF_ERROR(Remove(*object));
-    }
-    return Status::Ok();
-  };
-  RETURN_IF_ERROR(remove_all(catalog->tables()));
-  RETURN_IF_ERROR(remove_all(catalog->sequences()));
-  RETURN_IF_ERROR(remove_all(catalog->types()));
-  RETURN_IF_ERROR(remove_all(catalog->collations()));
-  RETURN_IF_ERROR(remove_all(catalog->routines()));
-  RETURN_IF_ERROR(remove_all(catalog->extensions()));
-  return Remove(schema);
-}
-
-// ---- types and collations
-
-Status Ddl::Put(TypeDescriptor* type) {
-  RETURN_IF_ERROR(AssignOid(&type->oid));
-  RETURN_IF_ERROR(AssignOid(&type->array_oid));
-  for (EnumLabel& label : type->labels) RETURN_IF_ERROR(AssignOid(&label.oid));
-  for (DomainCheck& check : type->checks) RETURN_IF_ERROR(AssignOid(&check.oid));
-  ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(type->database));
-  const TypePtr old = catalog->FindTypeByOid(type->oid);
-  RETURN_IF_ERROR(Pin(SchemaKey(type->schema_oid, type->database)));
-  RETURN_IF_ERROR(PinRoles(type->owner, type->acl));
-  RETURN_IF_ERROR(PinObject(*catalog, type->base_type_oid));
-  RETURN_IF_ERROR(PinObject(*catalog, type->collation));
-  RETURN_IF_ERROR(PinObject(*catalog, type->subtype_diff));
-  RETURN_IF_ERROR(MoveNames(NamesOf(old.get()), NamesOf(type)));
-  // A new domain constraint is validated against the tables that use the domain: none may be added.
-  const bool domain = type->kind == TypeKind::kDomain;
-  return txn_->Put(TypeKey(type->oid), Encode(*type),
-                   domain ? AccessKind::kUpdate : WriteKind(old.get(), *type));
-}
-
-Status Ddl::Remove(const TypeDescriptor& type) {
-  RETURN_IF_ERROR(txn_->Delete(TypeKey(type.oid), AccessKind::kUpdate));
-  return MoveNames(NamesOf(&type), {});
-}
-
-Status Ddl::Put(CollationDescriptor* collation) {
-  RETURN_IF_ERROR(AssignOid(&collation->oid));
-  ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(collation->database));
-  const CollationPtr old = catalog->FindCollationByOid(collation->oid);
-  RETURN_IF_ERROR(Pin(SchemaKey(collation->schema_oid, collation->database)));
-  RETURN_IF_ERROR(PinRoles(collation->owner, {}));
-  RETURN_IF_ERROR(MoveNames(NamesOf(old.get()), NamesOf(collation)));
-  return txn_->Put(CollationKey(collation->oid), Encode(*collation),
-                   WriteKind(old.get(), *collation));
-}
-
-Status Ddl::Remove(const CollationDescriptor& collation) {
-  RETURN_IF_ERROR(txn_->Delete(CollationKey(collation.oid), AccessKind::kUpdate));
-  return MoveNames(NamesOf(&collation), {});
+  RETURN_IF_ERROR(KindsInDatabase::ForEachObject<Status>(*catalog, [&](const auto& object) {
+    return SchemaOidOf(object) == schema.oid ? Erase(object) : Status::Ok();
+  }));
+  return Erase(schema);
 }
 
 // ---- relations
@@ -329,43 +312,27 @@ Status Ddl::NoteDropped(TableId table, IndexId index) {
   return txn_->Put(DroppedKey({table, index}), EncodeDropped(), AccessKind::kUpdate);
 }
 
-Status Ddl::Put(TableDescriptor* table) {
+Status Ddl::BeforeStore(const CatalogSnapshot&, const TableDescriptor* old,
+                        TableDescriptor* table) {
   if (table->is_virtual) return Unsupported("changing a system catalog is not supported");
   if (!table->id) {
     ASSIGN_OR_RETURN(table->id, catalog_->NewTableId());
   }
-  RETURN_IF_ERROR(AssignOid(&table->oid));
-  ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(table->database));
-  const TablePtr old = catalog->FindTable(table->id);
   if (old != nullptr) {
     table->schema_version = old->schema_version + 1;
-  } else {
-    RETURN_IF_ERROR(AssignOid(&table->row_type_oid));
-    RETURN_IF_ERROR(AssignOid(&table->row_array_oid));
-    if (table->persistence == Persistence::kTemporary) {
-      catalog_->manager()->local_tables().Add(table->id, txn_);
-    }
+  } else if (table->persistence == Persistence::kTemporary) {
+    catalog_->manager()->local_tables().Add(table->id, txn_);
   }
-  if (!table->view.sql.empty()) RETURN_IF_ERROR(AssignOid(&table->view.rule_oid));
-  if (table->has_primary_key()) RETURN_IF_ERROR(AssignOid(&table->primary.oid));
-  for (IndexDescriptor& index : table->secondary) RETURN_IF_ERROR(AssignOid(&index.oid));
-  for (ConstraintDescriptor& c : table->constraints) RETURN_IF_ERROR(AssignOid(&c.oid));
-  for (TriggerDescriptor& trigger : table->triggers) RETURN_IF_ERROR(AssignOid(&trigger.oid));
-  for (PolicyDescriptor& policy : table->policies) RETURN_IF_ERROR(AssignOid(&policy.oid));
-  RETURN_IF_ERROR(txn_->Put(TableKey(table->id), Encode(*table), AccessKind::kUpdate));
-  RETURN_IF_ERROR(PinReferences(*catalog, *table));
   const std::set<IndexId> kept = StoredIndexes(table);
-  for (const IndexId index : StoredIndexes(old.get())) {
+  for (const IndexId index : StoredIndexes(old)) {
     if (!kept.contains(index)) RETURN_IF_ERROR(NoteDropped(table->id, index));
   }
-  return MoveNames(NamesOf(old.get()), NamesOf(table));
+  return Status::Ok();
 }
 
-Status Ddl::Remove(const TableDescriptor& table) {
-  RETURN_IF_ERROR(txn_->Delete(TableKey(table.id), AccessKind::kUpdate));
-  RETURN_IF_ERROR(RemoveStatistics(table.id));
+Status Ddl::AfterErase(const TableDescriptor& table) {
   for (const IndexId index : StoredIndexes(&table)) RETURN_IF_ERROR(NoteDropped(table.id, index));
-  return MoveNames(NamesOf(&table), {});
+  return RemoveStatistics(table.id);
 }
 
 Status Ddl::PutStatistics(TableId table, ByteView statistics) {
@@ -378,18 +345,12 @@ Status Ddl::RemoveStatistics(TableId table) {
   return txn_->Delete(StatisticsKey(table), AccessKind::kWriteUnchecked);
 }
 
-Status Ddl::Put(SequenceDescriptor* sequence) {
+Status Ddl::BeforeStore(const CatalogSnapshot&, const SequenceDescriptor* old,
+                        SequenceDescriptor* sequence) {
+  if (old != nullptr) return Status::Ok();
   if (!sequence->id) {
     ASSIGN_OR_RETURN(sequence->id, catalog_->NewTableId());
   }
-  RETURN_IF_ERROR(AssignOid(&sequence->oid));
-  ASSIGN_OR_RETURN(const SnapshotPtr catalog, View(sequence->database));
-  const SequencePtr old = catalog->FindSequence(sequence->id);
-  RETURN_IF_ERROR(txn_->Put(SequenceKey(sequence->id), Encode(*sequence), AccessKind::kUpdate));
-  RETURN_IF_ERROR(Pin(SchemaKey(sequence->schema_oid, sequence->database)));
-  RETURN_IF_ERROR(PinRoles(sequence->owner, sequence->acl));
-  RETURN_IF_ERROR(MoveNames(NamesOf(old.get()), NamesOf(sequence)));
-  if (old != nullptr) return Status::Ok();
   const SequenceState state{sequence->epoch, sequence->start, false};
   return txn_->Put(SequenceStateKey(sequence->id), Encode(state), AccessKind::kUpdate);
 }
@@ -401,12 +362,10 @@ Status Ddl::ResetSequence(SequenceDescriptor* sequence, const Catalog::SequenceS
   return txn_->Put(SequenceStateKey(sequence->id), Encode(stored), AccessKind::kUpdate);
 }
 
-Status Ddl::Remove(const SequenceDescriptor& sequence) {
-  RETURN_IF_ERROR(txn_->Delete(SequenceKey(sequence.id), AccessKind::kUpdate));
-  // Unchecked: nextval commits on its own, also for this very transaction, and must not abort it.
-  // It reads the descriptor, so it cannot bring the state back.
-  RETURN_IF_ERROR(txn_->Delete(SequenceStateKey(sequence.id), AccessKind::kWriteUnchecked));
-  return MoveNames(NamesOf(&sequence), {});
+// Unchecked: nextval commits on its own, also for this very transaction, and must not abort it. It
+// reads the descriptor, so it cannot bring the state back.
+Status Ddl::AfterErase(const SequenceDescriptor& sequence) {
+  return txn_->Delete(SequenceStateKey(sequence.id), AccessKind::kWriteUnchecked);
 }
 
 }  // namespace borealis::catalog

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/catalog/object_kinds.h"
 
 namespace borealis::catalog {
 namespace {
@@ -222,14 +223,12 @@ Status ClusterContents::Apply(const CatalogSnapshot::Change& change) {
     return Corruption("catalog key " + ToHex(key) + " is malformed");
   }
   const uint32_t id = GetU32BE(suffix.data());
-  if (table == kTablesTable) return ApplyInDatabase(change, id, DecodeTable, this);
-  if (table == kSequencesTable) return ApplyInDatabase(change, id, DecodeSequence, this);
-  if (table == kSchemasTable) return ApplyInDatabase(change, id, DecodeSchema, this);
-  if (table == kTypesTable) return ApplyInDatabase(change, id, DecodeType, this);
-  if (table == kCollationsTable) return ApplyInDatabase(change, id, DecodeCollation, this);
-  if (table == kRoutinesTable) return ApplyInDatabase(change, id, DecodeRoutine, this);
-  if (table == kExtensionsTable) return ApplyInDatabase(change, id, DecodeExtension, this);
-  if (table == kPublicationsTable) return ApplyInDatabase(change, id, DecodePublication, this);
+  Status status;
+  const auto apply = [&](auto kind) {
+    if (kind.kTable == table) status = ApplyInDatabase(change, id, kind.kDecode, this);
+    return kind.kTable == table;
+  };
+  if (KindsInDatabase::Any(apply)) return status;
   if (table == kRolesTable) {
     ASSIGN_OR_RETURN(const RolePtr role, DecodeRow(value, DecodeRole));
     PutOrErase(&roles, id, role);

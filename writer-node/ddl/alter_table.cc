@@ -8,6 +8,7 @@
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/drop.h"
+#include "writer-node/ddl/foreign_keys.h"
 #include "writer-node/ddl/indexes.h"
 #include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/online.h"
@@ -71,6 +72,7 @@ SqlStatus ValidateTableConstraint(Context& c, TableDescriptor* table, const Alte
                          " is not a foreign key or check constraint"};
   }
   if (std::exchange(constraint->validated, true)) return {};
+  SQL_RETURN_IF_ERROR(LockReferenced(c, *constraint, LockKind::kRowShare));
   // A constraint that was committed before binds the writers that go on beside the scan.
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr committed,
                        c.Translate(c.host().catalog()->At(c.txn()->snapshot())));
@@ -91,6 +93,7 @@ SqlStatus AlterConstraint(Context& c, TableDescriptor* table, const AlterCommand
   constraint->initially_deferred = command.constraint.initially_deferred;
   if (constraint->ref_table == table->id) return {};
   // Statements on the parent check the key too, and must be planned again.
+  const ScopedLockMode mode(c, LockKind::kShareRowExclusive);
   SQL_ASSIGN_OR_RETURN(TableDescriptor parent, c.Edit(constraint->ref_table));
   return c.Put(&parent);
 }
@@ -127,6 +130,7 @@ SqlStatus SetTableOwner(Context& c, TableDescriptor* table, const AlterCommand& 
     catalog::ChangeAclOwner(&column.acl, old_owner, table->owner);
   }
   for (const catalog::SequencePtr& owned : c.catalog().SequencesOwnedBy(table->id)) {
+    SQL_RETURN_IF_ERROR(c.Lock(*owned));
     SequenceDescriptor sequence = *owned;
     SQL_RETURN_IF_ERROR(TransferOwnership(c, command, &sequence));
     SQL_RETURN_IF_ERROR(c.Put(&sequence));
@@ -347,14 +351,8 @@ SqlStatus RunRetypes(Context& c, const std::vector<TablePtr>& originals,
   return AlterColumnTypes(c, originals, commands);
 }
 
-}  // namespace
-
-SqlStatus AlterTable(Context& c, const parser::AlterTableStmt& statement) {
-  SQL_ASSIGN_OR_RETURN(const bool done, ValidateBesideWriters(c, statement));
-  if (done) return {};
-  SQL_ASSIGN_OR_RETURN(const Relation relation,
-                       c.OpenRelation(statement.table, statement.if_exists));
-  if (!relation) return {};
+SqlStatus RunCommands(Context& c, const Relation& relation,
+                      const parser::AlterTableStmt& statement) {
   SQL_RETURN_IF_ERROR(CheckAlterKind(relation, statement.object));
   if (relation.table != nullptr) {
     SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *relation.table, "ALTER TABLE"));
@@ -379,6 +377,22 @@ SqlStatus AlterTable(Context& c, const parser::AlterTableStmt& statement) {
     SQL_RETURN_IF_ERROR(CheckNestingAfter(c, relation, *command));
   }
   return {};
+}
+
+}  // namespace
+
+SqlStatus AlterTable(Context& c, const parser::AlterTableStmt& statement) {
+  // The grammar allows no other command beside it.
+  if (!statement.commands.empty() && statement.commands[0].concurrently) {
+    return DetachConcurrently(c, statement, [&](Context& step, const Relation& relation) {
+      return RunCommands(step, relation, statement);
+    });
+  }
+  SQL_ASSIGN_OR_RETURN(const bool done, ValidateBesideWriters(c, statement));
+  if (done) return {};
+  SQL_ASSIGN_OR_RETURN(const Relation relation,
+                       c.OpenRelation(statement.table, statement.if_exists));
+  return relation ? RunCommands(c, relation, statement) : SqlStatus();
 }
 
 SqlStatus CheckAlterKind(const Relation& relation, ObjectKind named) {

@@ -40,14 +40,16 @@ SqlStatus CheckNotReadByOthers(const Context& c, const TableDescriptor& table,
 // Returns the expression that computes the new value from the old row.
 SqlResult<sql::ExprPtr> BindConversion(Context& c, const TableDescriptor& old,
                                        const parser::AlterCommand& command, const sql::Type& type) {
-  const RowExprTarget target{RowExprUse::kUsing, &old, command.name, type};
+  constexpr std::string_view kDatatypeMismatch = "42804";
   const std::string column = sql::QuoteIdentifier(command.name);
-  auto bound = command.expr != nullptr ? binder::BindRowExpr(*command.expr, target, c.options())
-                                       : BindStored(c, column, target);
-  if (bound.ok() ||
-      !bound.status().message().starts_with("column " + Quoted(command.name) + " is of")) {
-    return bound;
-  }
+  const auto bind_as = [&](const sql::Type& result) {
+    const RowExprTarget target{RowExprUse::kUsing, &old, command.name, result};
+    return command.expr != nullptr ? binder::BindRowExpr(*command.expr, target, c.options())
+                                   : BindStored(c, column, target);
+  };
+  auto bound = bind_as(type);
+  // Any value can be assigned to text, so if that fails too, the fault is within the expression.
+  if (bound.sqlstate() != kDatatypeMismatch || !bind_as({sql::oid::kText, -1}).ok()) return bound;
   const std::string failure = "column " + Quoted(command.name) +
                               " cannot be cast automatically to type " + sql::TypeName(type);
   if (command.expr != nullptr) {

@@ -1,8 +1,13 @@
 // Runs ATTACH PARTITION and DETACH PARTITION.
 //
-// ATTACH and DETACH CONCURRENTLY hold only SHARE UPDATE EXCLUSIVE on the parent, so its writers do
-// not notice them. That is safe because they store a new version of every partition whose bounds or
-// parent change, and whoever writes a row certifies the definition of the partition that gets it.
+// ATTACH holds only SHARE UPDATE EXCLUSIVE on the parent, so its writers do not notice it. That is
+// safe because it stores a new version of every partition whose bounds or parent change, and
+// whoever writes a row certifies the definition of the partition that gets it.
+//
+// DETACH CONCURRENTLY first holds no more than that on the partition either. A transaction that
+// still takes it for a partition writes only rows within the former bounds, as it could have just
+// before. What it must not do is reference a row there, so each referencing table gets a new
+// version under a lock that concerns its writers.
 #include <algorithm>
 
 #include "writer-node/catalog/inheritance.h"
@@ -14,6 +19,7 @@
 #include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/rows.h"
+#include "writer-node/ddl/steps.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/parser/parser.h"
 
@@ -78,13 +84,43 @@ SqlStatus AttachTable(Context& c, const TableDescriptor& parent, TableId id,
   return PassOnToChildren(c, before);
 }
 
+// Returns the tables with a foreign key to a partitioned table that the partition belongs to.
+std::vector<TablePtr> TablesThatReferenceRowsOf(const Context& c,
+                                                const TableDescriptor& partition) {
+  std::vector<TablePtr> tables;
+  for (const auto& [child, position] : catalog::ForeignKeysToRowsOf(c.catalog(), partition)) {
+    if (child->constraints[position].ref_table != partition.id) tables.push_back(child);
+  }
+  return tables;
+}
+
+// Gives detached tables new versions, which ends the transactions whose old snapshots would still
+// lead rows there. The statement has committed a step, so it takes locks without running again.
+SqlStatus EndWritersByFormerParent(Context& c, const std::vector<TablePtr>& tables) {
+  for (const TablePtr& table : tables) {
+    SQL_RETURN_IF_ERROR(c.Translate(c.txn()->LockTable(table->id, LockKind::kAccessExclusive)));
+  }
+  SQL_RETURN_IF_ERROR(
+      RunStepUnderLocks(c, LockKind::kAccessExclusive, [&](Context& step) -> SqlStatus {
+        for (const TablePtr& table : tables) {
+          if (step.catalog().FindTable(table->id) == nullptr) continue;
+          SQL_ASSIGN_OR_RETURN(TableDescriptor touched, step.Edit(table->id));
+          SQL_RETURN_IF_ERROR(step.Put(&touched));
+        }
+        return {};
+      }));
+  ReleaseLocksForSteps(c);
+  return {};
+}
+
 // Fails if a row references one that leaves the partitioned table with this partition.
 SqlStatus CheckNotReferenced(Context& c, const TableDescriptor& partition) {
   const ScopedLockMode mode(c, wire::LockKind::kShareRowExclusive);
   for (const auto& [child, position] : catalog::ForeignKeysToRowsOf(c.catalog(), partition)) {
     const ConstraintDescriptor& key = child->constraints[position];
     if (key.ref_table == partition.id || child->is_partitioned()) continue;
-    SQL_RETURN_IF_ERROR(c.Lock(*child));
+    SQL_ASSIGN_OR_RETURN(TableDescriptor touched, c.Edit(child->id));
+    SQL_RETURN_IF_ERROR(c.Put(&touched));
     SQL_RETURN_IF_ERROR(ValidateNoReferenceTo(c, *child, key, partition));
   }
   return {};
@@ -99,11 +135,10 @@ SqlStatus AddBoundAsCheck(Context& c, const std::string& condition, TableDescrip
 }
 
 SqlStatus DetachTable(Context& c, const TableDescriptor& parent, TableId id, bool keeps_bound) {
-  const ScopedLockMode mode(c, wire::LockKind::kAccessExclusive);
+  SQL_RETURN_IF_ERROR(TouchPartitions(c, id));
+  SQL_RETURN_IF_ERROR(CheckNotReferenced(c, *c.catalog().FindTable(id)));
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(id));
   SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), table, "ALTER TABLE"));
-  SQL_RETURN_IF_ERROR(TouchPartitions(c, id));
-  SQL_RETURN_IF_ERROR(CheckNotReferenced(c, table));
   const std::string condition = keeps_bound && table.bound->modulus == 0
                                     ? catalog::PartitionConstraintSql(c.catalog(), table)
                                     : "";
@@ -119,15 +154,18 @@ SqlStatus DetachTable(Context& c, const TableDescriptor& parent, TableId id, boo
   return DropObjects(c, copies, /*cascade=*/false);
 }
 
-SqlResult<TablePtr> FindOwnPartition(Context& c, const TableDescriptor& parent,
+SqlResult<TablePtr> LockOwnPartition(Context& c, const TableDescriptor& parent,
                                      const parser::RelationName& name) {
   SQL_RETURN_IF_ERROR(RequirePartitioned(parent));
-  SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(name, false));
-  if (relation.kind() == ObjectKind::kTable && relation.table->parents == std::vector{parent.id}) {
-    return relation.table;
-  }
-  return SqlStatus("42P01", "relation " + Quoted(relation.name()) +
-                                " is not a partition of relation " + Quoted(parent.name));
+  const auto is_partition = [&parent](const Relation& found) -> SqlStatus {
+    if (found.kind() == ObjectKind::kTable && found.table->parents == std::vector{parent.id}) {
+      return {};
+    }
+    return {"42P01", "relation " + Quoted(found.name()) + " is not a partition of relation " +
+                         Quoted(parent.name)};
+  };
+  SQL_ASSIGN_OR_RETURN(const Relation relation, c.LockRelation(name, c.lock_mode(), is_partition));
+  return relation.table;
 }
 
 // Marks a partitioned index valid once all partitions have a valid one, and so on upwards.
@@ -150,7 +188,9 @@ SqlStatus ValidatePartitionedIndex(Context& c, Oid oid) {
 
 SqlStatus AttachPartition(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
   SQL_RETURN_IF_ERROR(RequirePartitioned(*table));
-  SQL_ASSIGN_OR_RETURN(const TablePtr partition, FindRelative(c, command.other));
+  SQL_RETURN_IF_ERROR(LockDefaultPartition(c, *table));
+  SQL_ASSIGN_OR_RETURN(const TablePtr partition,
+                       LockRelative(c, command.other, LockKind::kAccessExclusive));
   auto bound = DefineBound(c, *table, partition->name, command.bound);
   // Of the two faults, PostgreSQL reports this one.
   if (bound.sqlstate() == "42P17") SQL_RETURN_IF_ERROR(CheckCanAttach(c, *table, *partition));
@@ -168,10 +208,9 @@ SqlStatus AttachPartition(Context& c, TableDescriptor* table, const parser::Alte
 }
 
 SqlStatus DetachPartition(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
-  if (command.concurrently) {
-    SQL_RETURN_IF_ERROR(c.host().RequireOwnTransaction("ALTER TABLE ... DETACH CONCURRENTLY"));
-  }
-  SQL_ASSIGN_OR_RETURN(const TablePtr partition, FindOwnPartition(c, *table, command.other));
+  SQL_RETURN_IF_ERROR(RequirePartitioned(*table));
+  if (!command.concurrently) SQL_RETURN_IF_ERROR(LockDefaultPartition(c, *table));
+  SQL_ASSIGN_OR_RETURN(const TablePtr partition, LockOwnPartition(c, *table, command.other));
   if (command.concurrently && c.catalog().PartitionsOf(*table)->default_partition() != nullptr) {
     return {"55000", "cannot detach partitions concurrently when a default partition exists"};
   }
@@ -180,9 +219,35 @@ SqlStatus DetachPartition(Context& c, TableDescriptor* table, const parser::Alte
   return {};
 }
 
-// DETACH CONCURRENTLY is one transaction, so it never leaves anything to finalize.
+SqlStatus DetachConcurrently(Context& c, const parser::AlterTableStmt& statement,
+                             const AlterRelationFunction& detach) {
+  SQL_RETURN_IF_ERROR(c.host().RequireOwnTransaction("ALTER TABLE ... DETACH CONCURRENTLY"));
+  SQL_ASSIGN_OR_RETURN(const Relation parent, c.OpenRelation(statement.table, statement.if_exists));
+  if (!parent) return {};
+  if (!c.txn()->waits() || parent.kind() != ObjectKind::kTable) return detach(c, parent);
+  SQL_ASSIGN_OR_RETURN(const TablePtr partition,
+                       LockOwnPartition(c, *parent.table, statement.commands[0].other));
+  std::vector<TablePtr> leaving = catalog::DescendantsOf(c.catalog(), *partition);
+  leaving.insert(leaving.begin(), partition);
+  for (const TablePtr& table : leaving) SQL_RETURN_IF_ERROR(c.Lock(*table));
+  for (const TablePtr& table : TablesThatReferenceRowsOf(c, *partition)) {
+    SQL_RETURN_IF_ERROR(c.Lock(*table, LockKind::kShareRowExclusive));
+  }
+  SQL_RETURN_IF_ERROR(RunStepUnderLocks(c, c.lock_mode(), [&](Context& step) -> SqlStatus {
+    // The rows satisfy the bounds, and the locks on the referencing tables are certified.
+    step.set_certifies_scans(false);
+    SQL_ASSIGN_OR_RETURN(const Relation now, step.OpenRelation(statement.table, false));
+    return detach(step, now);
+  }));
+  ReleaseLocksForSteps(c);
+  SQL_RETURN_IF_ERROR(
+      c.Translate(c.txn()->WaitForLockers(parent.table->id, LockKind::kAccessExclusive)));
+  return EndWritersByFormerParent(c, leaving);
+}
+
+// DETACH CONCURRENTLY removes the link in its first step, so it never leaves anything to finalize.
 SqlStatus FinalizeDetach(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
-  SQL_ASSIGN_OR_RETURN(const TablePtr partition, FindOwnPartition(c, *table, command.other));
+  SQL_ASSIGN_OR_RETURN(const TablePtr partition, LockOwnPartition(c, *table, command.other));
   return SqlStatus("55000", "cannot complete detaching partition " + Quoted(partition->name))
       .WithDetail("There's no pending concurrent detach.");
 }
@@ -191,7 +256,7 @@ SqlStatus AttachIndex(Context& c, const Relation& parent, const parser::Relation
   if (!parent.table->is_partitioned()) {
     return {"42P17", Quoted(parent.name()) + " is not a partitioned index"};
   }
-  SQL_ASSIGN_OR_RETURN(const Relation child, c.FindRelation(name, false));
+  SQL_ASSIGN_OR_RETURN(const Relation child, c.LockRelation(name, LockKind::kAccessShare));
   if (!child.index) return {"42P17", Quoted(child.name()) + " is not an index"};
   const IndexDescriptor& of_parent = *parent.table->FindIndex(parent.index);
   const IndexDescriptor& index = *child.table->FindIndex(child.index);

@@ -4,7 +4,6 @@
 
 #include "common/sql/io.h"
 #include "writer-node/catalog/encoding.h"
-#include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/parser/parser.h"
 
@@ -103,7 +102,7 @@ SqlStatus Context::At(int location, SqlStatus error) const {
 
 SqlStatus Context::Translate(const Status& status) {
   if (status.ok()) return {};
-  if (status.code() == Code::kAlreadyExists && status.message().starts_with("relation")) {
+  if (status.code() == Code::kAlreadyExists && store_.relation_name_was_taken()) {
     return {"42P07", status.message()};
   }
   if (status.code() == Code::kAlreadyExists) return sql::FromStatus(status);
@@ -150,15 +149,23 @@ SqlResult<Relation> Context::FindRelation(const parser::RelationName& name, bool
   return SqlStatus("42P01", "relation " + Quoted(NameAsWritten(name)) + " does not exist");
 }
 
-SqlResult<Relation> Context::OpenRelation(const parser::RelationName& name, bool if_exists) {
-  SQL_ASSIGN_OR_RETURN(Relation relation, FindRelation(name, if_exists));
-  if (relation) {
-    SQL_RETURN_IF_ERROR(RequireOwner(relation));
-    SQL_RETURN_IF_ERROR(relation.table != nullptr ? Lock(*relation.table)
-                                                  : Lock(*relation.sequence));
+SqlResult<Relation> Context::LockRelation(const parser::RelationName& name, LockKind mode,
+                                          const RelationCheck& check, bool missing_ok) {
+  SQL_ASSIGN_OR_RETURN(Relation relation, FindRelation(name, missing_ok));
+  if (!relation) return relation;
+  if (check != nullptr) SQL_RETURN_IF_ERROR(check(relation));
+  if (relation.sequence != nullptr) {
+    SQL_RETURN_IF_ERROR(Translate(store_.locks().LockRelation(relation.sequence->id, mode)));
   } else {
-    Notice("00000", "relation " + Quoted(name.name) + " does not exist, skipping");
+    SQL_RETURN_IF_ERROR(mode == lock_mode_ ? Lock(*relation.table) : Lock(*relation.table, mode));
   }
+  return relation;
+}
+
+SqlResult<Relation> Context::OpenRelation(const parser::RelationName& name, bool if_exists) {
+  const auto is_owner = [this](const Relation& found) { return RequireOwner(found); };
+  SQL_ASSIGN_OR_RETURN(Relation relation, LockRelation(name, lock_mode_, is_owner, if_exists));
+  if (!relation) Notice("00000", "relation " + Quoted(name.name) + " does not exist, skipping");
   return relation;
 }
 
@@ -179,18 +186,19 @@ SqlStatus Context::RequireOwner(const Relation& relation) const {
 }
 
 SqlStatus Context::Lock(const TableDescriptor& table) {
-  if (table.persistence == Persistence::kTemporary) return {};
-  return LockRelation(table.id, table.has_storage() ? table.primary.id : IndexId());
+  if (discards_data_ && txn()->waits()) txn()->CertifyReadsOf(table.id);
+  return Lock(table, lock_mode_);
+}
+
+SqlStatus Context::Lock(const TableDescriptor& table, LockKind mode) {
+  if (table.is_virtual || table.persistence == Persistence::kTemporary) return {};
+  const IndexId rows = table.has_storage() ? table.primary.id : IndexId();
+  return Translate(store_.locks().LockRelation(table.id, mode, rows));
 }
 
 SqlStatus Context::Lock(const SequenceDescriptor& sequence) {
-  return LockRelation(sequence.id, IndexId());
-}
-
-SqlStatus Context::LockRelation(TableId id, IndexId rows) {
-  if (!lock_mode_ || !txn()->waits()) return {};
-  if (discards_data_) txn()->CertifyReadsOf(id);
-  return Translate(catalog::LockForChange(host_.catalog(), txn(), id, *lock_mode_, rows));
+  if (sequence.persistence == Persistence::kTemporary) return {};
+  return Translate(store_.locks().LockRelation(sequence.id, lock_mode_));
 }
 
 SqlResult<TableDescriptor> Context::Edit(TableId table) {
@@ -198,7 +206,7 @@ SqlResult<TableDescriptor> Context::Edit(TableId table) {
   if (found == nullptr) return SqlStatus("40001", "a table was dropped concurrently");
   SQL_RETURN_IF_ERROR(Lock(*found));
   SQL_RETURN_IF_ERROR(
-      Translate(txn()->Lock(catalog::TableKey(table), wire::AccessKind::kUpdate).status()));
+      Translate(txn()->Lock(catalog::TableKey(table), wire::AccessKind::kNoKeyUpdate).status()));
   return *found;
 }
 
@@ -250,6 +258,7 @@ SqlResult<Placement> Context::Place(const parser::RelationName& name) {
     return SqlStatus("42501", "permission denied to create " + Quoted(schema + "." + name.name))
         .WithDetail("System catalog modifications are currently disallowed.");
   }
+  SQL_RETURN_IF_ERROR(Translate(store_.LockSchemaToUse(found)));
   return Placement{found.oid, schema,
                    name.unlogged ? Persistence::kUnlogged : Persistence::kPermanent};
 }

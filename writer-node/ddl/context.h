@@ -2,6 +2,7 @@
 // this module, as are all headers but ddl.h.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,6 +34,7 @@ using catalog::TypeDescriptor;
 using parser::ObjectKind;
 using sql::SqlResult;
 using sql::SqlStatus;
+using wire::LockKind;
 
 // Anything that has a name in pg_class. An index comes with its table.
 struct Relation {
@@ -102,7 +104,8 @@ class Context {
   }
   template <typename T>
   SqlStatus Remove(const T& descriptor) {
-    SQL_RETURN_IF_ERROR(Translate(store_.Remove(descriptor)));
+    if constexpr (catalog::KindOf<T>::kIsRelation) SQL_RETURN_IF_ERROR(Lock(descriptor));
+    SQL_RETURN_IF_ERROR(Translate(store_.Remove(&descriptor)));
     return Refresh();
   }
 
@@ -110,22 +113,27 @@ class Context {
   // `missing_ok`.
   SqlResult<std::vector<std::string>> SchemasFor(const parser::RelationName& name,
                                                  bool missing_ok) const;
-  // Returns an empty Relation if there is none and `missing_ok`, else 42P01.
-  SqlResult<Relation> FindRelation(const parser::RelationName& name, bool missing_ok) const;
+  // Finds a relation by its name and locks it; there is no way to find one without a lock. `check`
+  // runs before the lock, so that a role cannot make others wait for a statement that it may not
+  // run. Returns an empty Relation if there is none and `missing_ok`, else 42P01.
+  using RelationCheck = std::function<SqlStatus(const Relation&)>;
+  SqlResult<Relation> LockRelation(const parser::RelationName& name, LockKind mode,
+                                   const RelationCheck& check = nullptr, bool missing_ok = false);
   // Finds and locks a relation to change. With `if_exists`, a missing one is a notice and an empty
   // result.
   SqlResult<Relation> OpenRelation(const parser::RelationName& name, bool if_exists);
   // Refuses system catalogs, other sessions' temporary relations, and those of another owner.
   SqlStatus RequireOwner(const Relation& relation) const;
   SqlStatus RequireUserTable(const TableDescriptor& table) const;
-  // Sets the mode of Lock(), which is ACCESS EXCLUSIVE at first. None: it takes no lock.
-  void set_lock_mode(std::optional<wire::LockKind> mode) { lock_mode_ = mode; }
-  std::optional<wire::LockKind> lock_mode() const { return lock_mode_; }
-  // Makes Lock() certify what the transaction has read of the table before it had the lock.
+  // Sets the mode in which the statement locks what it changes. It is ACCESS EXCLUSIVE at first.
+  void set_lock_mode(LockKind mode) { lock_mode_ = mode; }
+  LockKind lock_mode() const { return lock_mode_; }
+  // Makes locks in that mode certify what the transaction has read of the table before.
   void set_discards_data(bool discards) { discards_data_ = discards; }
-  // Locks a table that is about to change, if the transaction waits for locks. Fails with
-  // kStaleStatement if the catalog changed meanwhile: the statement must then run again.
+  // Locks a relation in that mode or in the one given, if the transaction waits for locks. Fails
+  // with kStaleStatement if the catalog changed meanwhile: the statement must then run again.
   SqlStatus Lock(const TableDescriptor& table);
+  SqlStatus Lock(const TableDescriptor& table, LockKind mode);
   SqlStatus Lock(const SequenceDescriptor& sequence);
   // Says whether the commit fails if rows that the statement scans change. At first it does.
   bool certifies_scans() const { return certifies_scans_; }
@@ -155,7 +163,7 @@ class Context {
 
  private:
   SqlResult<Placement> PlaceTemporary();
-  SqlStatus LockRelation(TableId id, IndexId rows);
+  SqlResult<Relation> FindRelation(const parser::RelationName& name, bool missing_ok) const;
 
   Host& host_;
   catalog::Ddl store_;
@@ -164,8 +172,23 @@ class Context {
   std::vector<catalog::SnapshotPtr> seen_;  // keeps descriptors valid
   std::optional<SchemaDescriptor> entered_;
   bool certifies_scans_ = true;
-  std::optional<wire::LockKind> lock_mode_ = wire::LockKind::kAccessExclusive;
+  LockKind lock_mode_ = LockKind::kAccessExclusive;
   bool discards_data_ = false;
+};
+
+// Makes the statement lock tables in another mode for as long as it lives.
+class ScopedLockMode {
+ public:
+  ScopedLockMode(Context& c, LockKind mode) : c_(c), before_(c.lock_mode()) {
+    c.set_lock_mode(mode);
+  }
+  ScopedLockMode(const ScopedLockMode&) = delete;
+  ScopedLockMode& operator=(const ScopedLockMode&) = delete;
+  ~ScopedLockMode() { c_.set_lock_mode(before_); }
+
+ private:
+  Context& c_;
+  const LockKind before_;
 };
 
 }  // namespace borealis::ddl

@@ -122,15 +122,16 @@ SqlResult<std::vector<TablePtr>> OpenParents(Context& c, const parser::CreateTab
   if (statement.partition_by && !statement.parents.empty() && !statement.bound) {
     return SqlStatus("42P17", "cannot create partitioned table as inheritance child");
   }
+  const LockKind mode =
+      statement.bound ? LockKind::kAccessExclusive : LockKind::kShareUpdateExclusive;
   std::vector<TablePtr> parents;
   for (const parser::RelationName& name : statement.parents) {
-    SQL_ASSIGN_OR_RETURN(TablePtr parent, FindRelative(c, name));
+    SQL_ASSIGN_OR_RETURN(TablePtr parent, LockRelative(c, name, mode));
     if (std::ranges::count(parents, parent) > 0) {
       return SqlStatus(
           "42P07", "relation " + Quoted(parent->name) + " would be inherited from more than once");
     }
     SQL_RETURN_IF_ERROR(CheckParentKind(*parent, table, statement.bound.has_value()));
-    SQL_RETURN_IF_ERROR(c.Lock(*parent));
     parents.push_back(std::move(parent));
   }
   return parents;
@@ -166,7 +167,10 @@ SqlStatus StoreChild(Context& c, const parser::CreateTableStmt& statement,
     SQL_RETURN_IF_ERROR(SetChild(c, parent->id, table->id, /*present=*/true));
   }
   if (!statement.bound) return {};
-  SQL_RETURN_IF_ERROR(ValidateBounds(c, table->id, /*is_new=*/true));
+  {
+    const ScopedLockMode mode(c, LockKind::kAccessExclusive);
+    SQL_RETURN_IF_ERROR(ValidateBounds(c, table->id, /*is_new=*/true));
+  }
   return PassOnForeignKeys(c, parents[0]->id, table->id);
 }
 

@@ -26,16 +26,17 @@ struct LikeSource {
 
 SqlResult<LikeSource> CopyColumns(Context& c, const parser::LikeClause& like,
                                   TableDescriptor* table) {
-  auto found = c.FindRelation(like.table, false);
-  if (!found.ok()) return c.At(like.table.location, found.status());
-  if (found->index || found->sequence != nullptr) {
-    return c.At(like.table.location,
-                {"42809", "relation " + Quoted(found->name()) + " is invalid in LIKE clause"});
-  }
+  SqlStatus denied;  // has no position
+  const auto may_copy = [&](const Relation& found) -> SqlStatus {
+    if (found.index || found.sequence != nullptr) {
+      return {"42809", "relation " + Quoted(found.name()) + " is invalid in LIKE clause"};
+    }
+    if (found.table->kind == RelationKind::kComposite) return {};
+    return denied = c.access().RequireOnTable(*found.table, catalog::kSelectPrivilege);
+  };
+  const auto found = c.LockRelation(like.table, LockKind::kAccessShare, may_copy);
+  if (!found.ok()) return denied.ok() ? c.At(like.table.location, found.status()) : denied;
   LikeSource source{&like, found->table, {}};
-  if (source.table->kind != RelationKind::kComposite) {
-    SQL_RETURN_IF_ERROR(c.access().RequireOnTable(*source.table, catalog::kSelectPrivilege));
-  }
   for (const ColumnDescriptor& original : source.table->columns) {
     if (original.hidden) continue;
     SQL_ASSIGN_OR_RETURN(ColumnDescriptor * copy,

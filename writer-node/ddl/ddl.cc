@@ -11,6 +11,7 @@
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/schemas.h"
 #include "writer-node/ddl/sequences.h"
+#include "writer-node/ddl/steps.h"
 #include "writer-node/ddl/tables.h"
 #include "writer-node/ddl/types.h"
 #include "writer-node/ddl/views.h"
@@ -104,6 +105,7 @@ SqlStatus Dispatch(Context& c, const Statement& statement, std::string* tag) {
   const auto* rule = std::ranges::find(kStatementRules, statement.kind, &StatementRule::kind);
   if (rule == std::end(kStatementRules)) return sql::FeatureNotSupported("this statement");
   *tag = CommandTag(statement);
+  c.set_lock_mode(LockModeOf(statement));
   return rule->run(c, statement, tag);
 }
 
@@ -134,10 +136,11 @@ std::string CommandTag(const Statement& statement) {
 
 SqlStatus Execute(Host& host, const Statement& statement, std::string_view text, std::string* tag) {
   Context c(host, text);
-  c.set_lock_mode(LockModeOf(statement));
   c.set_discards_data(DiscardsData(statement));
   SQL_RETURN_IF_ERROR(c.Refresh());
-  return Dispatch(c, statement, tag);
+  SQL_RETURN_IF_ERROR(Dispatch(c, statement, tag));
+  if (RunsInSteps(statement)) ReleaseLocksForSteps(c);
+  return {};
 }
 
 SqlStatus DropByOid(Host& host, const std::vector<Oid>& oids, bool cascade) {

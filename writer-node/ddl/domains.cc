@@ -194,6 +194,7 @@ SqlStatus CreateDomain(Context& c, const parser::CreateDomainStmt& statement) {
 SqlStatus AlterDomain(Context& c, const parser::AlterDomainStmt& statement) {
   SQL_ASSIGN_OR_RETURN(const UserType found,
                        OpenType(c, statement.name, ObjectKind::kDomain, false));
+  SQL_RETURN_IF_ERROR(c.Translate(c.store().LockToChange(found.type.get())));
   const std::optional<sql::Type> type = catalog::FindSqlType(c.catalog(), found.type->oid);
   if (!type) return {"54001", "domain " + Quoted(found.type->name) + " is nested too deeply"};
   return c.At(-1, DomainEditor(c, *found.type, type->definition->base).Alter(statement.command));

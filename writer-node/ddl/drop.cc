@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "writer-node/ddl/indexes.h"
 #include "writer-node/ddl/schemas.h"
 #include "writer-node/ddl/sequences.h"
 #include "writer-node/ddl/steps.h"
@@ -28,10 +29,16 @@ SqlStatus RequiredBy(const Context& c, const std::string& what, const Object& ow
 }
 
 Found FindRelationToDrop(Context& c, const parser::RelationName& name, ObjectKind kind) {
-  SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(name, true));
+  const auto may_drop = [&](const Relation& found) -> SqlStatus {
+    if (found.kind() != kind) return UseOtherDrop(found, kind);
+    SQL_RETURN_IF_ERROR(c.RequireOwner(found));
+    if (kind != ObjectKind::kTable || !found.table->is_partition()) return {};
+    // Queries lock the parent before its partition.
+    return c.Lock(*c.catalog().FindTable(found.table->parents[0]), LockKind::kAccessExclusive);
+  };
+  SQL_ASSIGN_OR_RETURN(const Relation relation,
+                       c.LockRelation(name, c.lock_mode(), may_drop, /*missing_ok=*/true));
   if (!relation) return std::optional<Object>();
-  if (relation.kind() != kind) return UseOtherDrop(relation, kind);
-  SQL_RETURN_IF_ERROR(c.RequireOwner(relation));
   if (relation.sequence != nullptr) {
     const SequenceDescriptor& sequence = *relation.sequence;
     const Object object{Object::Kind::kSequence, sequence.oid};
@@ -104,21 +111,45 @@ bool MayLeaveDefaultsBehind(const catalog::CatalogSnapshot& catalog, const Objec
   });
 }
 
-// Those who still read the index see it at their snapshots, so one step is enough.
+// Those who still read the index see it at their snapshots, so one step is enough where writers
+// pause for it. Otherwise the index first becomes write-only: a serializable transaction must not
+// read entries that writers no longer maintain.
 SqlStatus DropIndexConcurrently(Context& c, const Object& index) {
   const TablePtr owner = c.catalog().FindTableByOid(index.oid);
-  if (owner->is_partitioned()) {
-    if (owner->persistence == Persistence::kTemporary)
-      return DropObjects(c, {index}, /*cascade=*/false);
+  const bool temporary = owner->persistence == Persistence::kTemporary;
+  if (owner->is_partitioned() && !temporary) {
     return {"0A000", "cannot drop partitioned " + Describe(c, index) + " concurrently"};
   }
   const TableId id = owner->id;
-  const Step drop = [&](Context& step) {
-    const TablePtr table = step.catalog().FindTable(id);
-    const bool gone = table == nullptr || IndexByOid(*table, index.part) == nullptr;
-    return gone ? SqlStatus() : DropObjects(step, {index}, /*cascade=*/false);
+  const IndexId entries = IndexByOid(*owner, index.part)->id;
+  const auto unless_gone = [&](const Step& change) -> Step {
+    return [&, change](Context& step) {
+      const TablePtr table = step.catalog().FindTable(id);
+      const bool gone = table == nullptr || IndexByOid(*table, index.part) == nullptr;
+      return gone ? SqlStatus() : change(step);
+    };
   };
-  return WithTableHeld(c, id, [&] { return RunChangingStep(c, id, drop); });
+  const Step drop =
+      unless_gone([&](Context& step) { return DropObjects(step, {index}, /*cascade=*/false); });
+  if (temporary || !c.txn()->waits()) {
+    return WithTableHeld(c, id, [&] { return RunChangingStep(c, id, drop); });
+  }
+  const Step hide = unless_gone([&](Context& step) -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(TableDescriptor table, step.Edit(id));
+    MutableIndex(&table, IndexByOid(table, index.part)->id)->state =
+        catalog::IndexState::kWriteOnly;
+    return step.Put(&table);
+  });
+  const Step nothing = [](Context&) { return SqlStatus(); };
+  // The last writers may have added entries behind the sweeper.
+  const Step sweep_again = [&](Context& step) -> SqlStatus {
+    const TablePtr table = step.catalog().FindTable(id);
+    if (table != nullptr && table->FindIndex(entries) != nullptr) return {};
+    return step.Translate(step.store().NoteDropped(id, entries));
+  };
+  SQL_RETURN_IF_ERROR(RunReadingStep(c, drop));  // fails if anything depends on the index
+  SQL_RETURN_IF_ERROR(RunFencedStep(c, id, LockKind::kAccessExclusive, hide, nothing));
+  return RunFencedStep(c, id, LockKind::kAccessExclusive, drop, sweep_again);
 }
 
 }  // namespace

@@ -4,8 +4,10 @@
 #include <set>
 
 #include "writer-node/catalog/inheritance.h"
+#include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/ddl/alter_column.h"
 #include "writer-node/ddl/drop.h"
+#include "writer-node/ddl/foreign_keys.h"
 #include "writer-node/ddl/indexes.h"
 #include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/publications.h"
@@ -172,18 +174,12 @@ SqlStatus RemoveSchema(Context& c, const SchemaDescriptor& schema) {
   };
   if (std::erase_if(database.default_acls, in_schema) > 0) SQL_RETURN_IF_ERROR(c.Put(&database));
   SQL_RETURN_IF_ERROR(UnpublishSchema(c, schema.oid));
-  return c.Translate(c.store().Remove(schema));
+  return c.Translate(c.store().Remove(&schema));
 }
 
 // Removes an object that is not part of a relation. Leaves the context's catalog as it is.
 SqlStatus RemoveWhole(Context& c, const Object& object) {
   const catalog::CatalogSnapshot& catalog = c.catalog();
-  const auto remove = [&](const auto& found) { return c.Translate(c.store().Remove(*found)); };
-  if (object.kind == Kind::kSequence) return remove(catalog.FindSequenceByOid(object.oid));
-  if (object.kind == Kind::kType) return remove(catalog.FindTypeByOid(object.oid));
-  if (object.kind == Kind::kCollation) return remove(catalog.FindCollationByOid(object.oid));
-  if (object.kind == Kind::kRoutine) return remove(catalog.FindRoutineByOid(object.oid));
-  if (object.kind == Kind::kExtension) return remove(catalog.FindExtensionByOid(object.oid));
   if (object.kind == Kind::kSchema) return RemoveSchema(c, *catalog.FindSchemaByOid(object.oid));
   if (object.kind == Kind::kDomainCheck) {
     TypeDescriptor domain = *catalog.FindTypeByOid(object.oid);
@@ -191,10 +187,53 @@ SqlStatus RemoveWhole(Context& c, const Object& object) {
                   [&](const catalog::DomainCheck& k) { return k.oid == object.part; });
     return c.Put(&domain);
   }
-  const TablePtr table = catalog.FindTableByOid(object.oid);
-  SQL_RETURN_IF_ERROR(c.Lock(*table));
-  SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *table, "DROP TABLE"));
-  return remove(table);
+  if (const TablePtr table = catalog.FindTableByOid(object.oid)) {
+    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *table, "DROP TABLE"));
+  }
+  return catalog::KindsInDatabase::WithObject<SqlStatus>(
+      catalog, object.oid,
+      [&c](const auto& found) { return c.Translate(c.store().Remove(&found)); });
+}
+
+// Locks the object that goes, or that loses a part.
+SqlStatus LockDoomed(Context& c, const Object& object) {
+  return catalog::KindsInDatabase::WithObject<SqlStatus>(
+      c.catalog(), object.oid, [&]<typename T>(const T& found) {
+        if constexpr (catalog::KindOf<T>::kIsRelation) {
+          return c.Lock(found);
+        } else {
+          return c.Translate(object.kind == Kind::kDomainCheck ? c.store().LockToChange(&found)
+                                                               : c.store().LockToRemove(&found));
+        }
+      });
+}
+
+// Locks the tables whose rules change as the object goes: those that its foreign keys reference,
+// and the default partition beside a partition.
+SqlStatus LockNeighbors(Context& c, const Object& object) {
+  const TablePtr table = c.catalog().FindTableByOid(object.oid);
+  if (table == nullptr) return {};
+  const bool whole = object.kind == Kind::kRelation;
+  for (const ConstraintDescriptor& key : table->constraints) {
+    const bool goes = whole || (object.kind == Kind::kConstraint && key.oid == object.part);
+    if (goes && key.parent == 0) {
+      SQL_RETURN_IF_ERROR(LockReferenced(c, key, LockKind::kAccessExclusive));
+    }
+  }
+  if (!whole || !table->is_partition()) return {};
+  return LockDefaultPartition(c, *c.catalog().FindTable(table->parents[0]));
+}
+
+// Takes all the locks before the statement runs again, or it might do so once for each.
+SqlStatus LockEach(Context& c, const DropPlan& plan, SqlStatus (*lock)(Context&, const Object&)) {
+  SqlStatus outdated;
+  for (const Doomed& doomed : plan.order()) {
+    SqlStatus status = lock(c, doomed.object);
+    if (status.ok()) continue;
+    if (!catalog::CatalogChangedDuringLock(*c.txn())) return status;
+    outdated = std::move(status);
+  }
+  return outdated;
 }
 
 }  // namespace
@@ -210,7 +249,9 @@ SqlStatus DropObjects(Context& c, const std::vector<Object>& objects, bool casca
         .WithHint("You can drop extension " + owner->name + " instead.");
   }
   const DropPlan plan(c.catalog(), objects);
+  SQL_RETURN_IF_ERROR(LockEach(c, plan, LockDoomed));
   if (!quiet) SQL_RETURN_IF_ERROR(ReportDependents(c, plan, objects, cascade));
+  SQL_RETURN_IF_ERROR(LockEach(c, plan, LockNeighbors));
   std::map<Oid, std::vector<Object>> parts;
   std::vector<Object> wholes;
   for (const Doomed& doomed : plan.order()) {

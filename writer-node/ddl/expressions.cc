@@ -256,7 +256,9 @@ bool RewriteExpressions(TypeDescriptor* type, const std::function<void(Reference
   return changed;
 }
 
+// The expressions keep their meaning, so the tables' writers need not know.
 SqlStatus RewriteAllExpressions(Context& c, const std::function<void(Reference*)>& visit) {
+  const ScopedLockMode mode(c, LockKind::kShareUpdateExclusive);
   const catalog::CatalogSnapshot& before = c.catalog();
   for (const auto& [id, table] : before.tables()) {
     TableDescriptor copy = *table;

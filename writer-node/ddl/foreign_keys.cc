@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/reference_key.h"
 #include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/rows.h"
@@ -114,11 +115,12 @@ SqlResult<const TableDescriptor*> FindParent(Context& c, const TableDescriptor& 
     if (schema == table.schema && name.name == table.name) return &table;
     if (c.catalog().RelationExists(schema, name.name)) break;
   }
-  SQL_ASSIGN_OR_RETURN(const Relation parent, c.FindRelation(name, false));
-  if (parent.kind() != ObjectKind::kTable) {
-    return SqlStatus("42809", "referenced relation " + Quoted(parent.name()) + " is not a table");
-  }
-  SQL_RETURN_IF_ERROR(c.RequireUserTable(*parent.table));
+  const auto can_be_referenced = [&c](const Relation& found) {
+    if (found.kind() == ObjectKind::kTable) return c.RequireUserTable(*found.table);
+    return SqlStatus("42809", "referenced relation " + Quoted(found.name()) + " is not a table");
+  };
+  SQL_ASSIGN_OR_RETURN(const Relation parent,
+                       c.LockRelation(name, LockKind::kShareRowExclusive, can_be_referenced));
   return parent.table.get();
 }
 
@@ -135,6 +137,17 @@ SqlStatus CheckForeignKeyTypes(const TableDescriptor& table, const ConstraintDes
         .WithDetail("Key columns " + Quoted(from.name) + " and " + Quoted(to.name) +
                     " are of incompatible types: " + sql::TypeName(from.type()) + " and " +
                     sql::TypeName(to.type()) + ".");
+  }
+  return {};
+}
+
+SqlStatus LockReferenced(Context& c, const ConstraintDescriptor& key, LockKind mode) {
+  const TablePtr parent = c.catalog().FindTable(key.ref_table);
+  if (parent == nullptr) return {};
+  SQL_RETURN_IF_ERROR(c.Lock(*parent, mode));
+  if (!parent->is_partitioned()) return {};
+  for (const TablePtr& partition : catalog::DescendantsOf(c.catalog(), *parent)) {
+    SQL_RETURN_IF_ERROR(c.Lock(*partition, mode));
   }
   return {};
 }
@@ -178,6 +191,7 @@ SqlStatus AddForeignKey(Context& c, TableDescriptor* table, const ConstraintClau
   SQL_RETURN_IF_ERROR(CheckForeignKeyTypes(*table, key, *parent));
   if (parent != table) {
     // A new version of the parent: a delete there that does not know of this key cannot commit.
+    const ScopedLockMode mode(c, LockKind::kShareRowExclusive);
     SQL_ASSIGN_OR_RETURN(TableDescriptor touched, c.Edit(parent->id));
     SQL_RETURN_IF_ERROR(c.Put(&touched));
     SQL_RETURN_IF_ERROR(TouchPartitions(c, parent->id));

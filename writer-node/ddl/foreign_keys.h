@@ -13,4 +13,8 @@ SqlStatus AddForeignKey(Context& c, TableDescriptor* table, const ConstraintClau
 SqlStatus CheckForeignKeyTypes(const TableDescriptor& table, const ConstraintDescriptor& key,
                                const TableDescriptor& parent);
 
+// Locks the table that a foreign key references, with its partitions. Does nothing for a constraint
+// of another type.
+SqlStatus LockReferenced(Context& c, const ConstraintDescriptor& key, LockKind mode);
+
 }  // namespace borealis::ddl

@@ -1,14 +1,15 @@
 // Why the index is complete at the end.
 //
-// A transaction that does not know the write-only index cannot commit, since it has read the
-// descriptor. So every later change of a row deletes the row's old entry and writes its new one,
-// and a pass over the table only has to add the entries of untouched rows. It adds each with a READ
-// of the entry's key: if the row has changed meanwhile, that key was deleted and the step loses.
+// Once the build's row is stored, a transaction that has written without knowing the write-only
+// index cannot commit (catalog/definition_fence.cc). So every later change of a row deletes the
+// row's old entry and writes its new one, and a pass over the table only has to add the entries of
+// untouched rows. It adds each with a READ of the entry's key: if the row has changed meanwhile,
+// that key was deleted and the step loses.
 //
 // Entries are added unchecked, so that no writer loses against the build. For a unique index that
 // leaves two holes: a writer may overwrite an added entry that it has not seen, or delete the one
-// entry that two equal rows share. So the descriptor is written once more, which ends all writers
-// that may not have seen the entries, and then all rows are looked up at one snapshot.
+// entry that two equal rows share. So the descriptor is written and fenced once more, which ends
+// all writers that may not have seen the entries, and then all rows are looked up at one snapshot.
 #include "writer-node/ddl/index_build.h"
 
 #include <algorithm>
@@ -151,11 +152,13 @@ SqlStatus AddMissingEntries(Context& c, const IndexBuild& build, catalog::IndexB
 SqlResult<bool> VerifyUniqueIndex(Context& c, const IndexBuild& build,
                                   catalog::IndexBuildRow* progress) {
   progress->phase = "waiting for writers before validation";
-  SQL_RETURN_IF_ERROR(RunChangingStep(c, build.table, [&](Context& step) -> SqlStatus {
+  const Step renew = [&](Context& step) -> SqlStatus {
     SQL_RETURN_IF_ERROR(OpenBuiltIndex(step, build).status());
     SQL_ASSIGN_OR_RETURN(TableDescriptor table, step.Edit(build.table));
     return step.Put(&table);
-  }));
+  };
+  const Step still_ours = [&](Context& step) { return RequireClaim(step, build); };
+  SQL_RETURN_IF_ERROR(RunFencedStep(c, build.table, LockKind::kTableShare, renew, still_ours));
   progress->phase = "index validation: scanning table";
   progress->rows_done = 0;
   bool complete = true;

@@ -150,9 +150,10 @@ SqlStatus ReindexMany(Context& c, const parser::ReindexStmt& statement) {
     SQL_RETURN_IF_ERROR(c.access().RequireOwner(c.catalog().database().owner, "database", name));
   }
   for (const auto& [id, table] : c.catalog().tables()) {
-    if (table->secondary.empty() || table->is_partitioned() || !c.RequireUserTable(*table).ok())
-      continue;
+    if (table->is_partitioned() || !c.RequireUserTable(*table).ok()) continue;
     if (statement.object && table->schema != name) continue;
+    if (table->has_storage() && !statement.concurrently) SQL_RETURN_IF_ERROR(c.Lock(*table));
+    if (table->secondary.empty()) continue;
     SQL_RETURN_IF_ERROR(RebuildIndexes(c, id, IndexId(), statement.concurrently));
   }
   return {};

@@ -10,21 +10,6 @@
 
 namespace borealis::ddl {
 
-// Makes the statement lock tables in another mode for as long as it lives.
-class ScopedLockMode {
- public:
-  ScopedLockMode(Context& c, wire::LockKind mode) : c_(c), before_(c.lock_mode()) {
-    c.set_lock_mode(mode);
-  }
-  ScopedLockMode(const ScopedLockMode&) = delete;
-  ScopedLockMode& operator=(const ScopedLockMode&) = delete;
-  ~ScopedLockMode() { c_.set_lock_mode(before_); }
-
- private:
-  Context& c_;
-  const std::optional<wire::LockKind> before_;
-};
-
 // ---- create_child.cc: CREATE TABLE with INHERITS or PARTITION OF
 
 // Fails unless `parent` is of a kind that can have the table as a partition, or as another child.
@@ -46,8 +31,10 @@ SqlStatus StoreChild(Context& c, const parser::CreateTableStmt& statement,
 
 AlterFunction AddParent;     // INHERIT
 AlterFunction RemoveParent;  // NO INHERIT
-// Returns the table that a statement names as a parent or a partition, which the role must own.
-SqlResult<TablePtr> FindRelative(Context& c, const parser::RelationName& name);
+// Locks the table that a statement names as a parent or a partition, which the role must own.
+SqlResult<TablePtr> LockRelative(Context& c, const parser::RelationName& name, LockKind mode);
+// Locks the default partition of the table exclusively, if it has one.
+SqlStatus LockDefaultPartition(Context& c, const TableDescriptor& parent);
 // Fails unless an existing table has what it needs to become a child of `parent`.
 SqlStatus CheckCanInherit(Context& c, const TableDescriptor& parent, const TableDescriptor& child);
 // Adds a child to the list of its parent, or removes it, and stores the parent.

@@ -4,6 +4,7 @@
 
 #include "common/sql/collation.h"
 #include "writer-node/catalog/inheritance.h"
+#include "writer-node/catalog/partition_map.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/inheritance.h"
@@ -55,12 +56,6 @@ SqlStatus CheckMayChangeParents(const TableDescriptor& table) {
   return {};
 }
 
-// Nothing that reads the parent goes wrong if it does not see a child come or go.
-SqlStatus SetChildBesideReaders(Context& c, TableId parent, TableId child, bool present) {
-  const ScopedLockMode mode(c, wire::LockKind::kShareRowExclusive);
-  return SetChild(c, parent, child, present);
-}
-
 }  // namespace
 
 SqlStatus CheckSameColumnType(const ColumnDescriptor& a, const ColumnDescriptor& b,
@@ -84,11 +79,18 @@ SqlResult<bool> IsSameExpression(Context& c, const TableDescriptor& table, const
   return sql::Equal(*first, *second);
 }
 
-SqlResult<TablePtr> FindRelative(Context& c, const parser::RelationName& name) {
-  SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(name, false));
-  if (relation.kind() != ObjectKind::kTable) return WrongKind(relation.name(), ObjectKind::kTable);
-  SQL_RETURN_IF_ERROR(c.RequireOwner(relation));
+SqlResult<TablePtr> LockRelative(Context& c, const parser::RelationName& name, LockKind mode) {
+  const auto is_own_table = [&c](const Relation& found) {
+    return found.kind() == ObjectKind::kTable ? c.RequireOwner(found)
+                                              : WrongKind(found.name(), ObjectKind::kTable);
+  };
+  SQL_ASSIGN_OR_RETURN(const Relation relation, c.LockRelation(name, mode, is_own_table));
   return relation.table;
+}
+
+SqlStatus LockDefaultPartition(Context& c, const TableDescriptor& parent) {
+  const TablePtr fallback = c.catalog().PartitionsOf(parent)->default_partition();
+  return fallback != nullptr ? c.Lock(*fallback, LockKind::kAccessExclusive) : SqlStatus();
 }
 
 SqlStatus CheckCanInherit(Context& c, const TableDescriptor& parent, const TableDescriptor& child) {
@@ -119,7 +121,12 @@ SqlStatus CheckCanInherit(Context& c, const TableDescriptor& parent, const Table
   return {};
 }
 
+// Nothing that uses the parent goes wrong if it does not see a child come or go. Only the first
+// child concerns its writers, who may start from their local snapshots while it has none.
 SqlStatus SetChild(Context& c, TableId parent, TableId child, bool present) {
+  const bool is_first = !c.catalog().FindTable(parent)->heads_family();
+  const ScopedLockMode mode(
+      c, is_first ? LockKind::kShareRowExclusive : LockKind::kShareUpdateExclusive);
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(parent));
   std::erase_if(table.children,
                 [&](TableId id) { return id == child || c.catalog().FindTable(id) == nullptr; });
@@ -137,6 +144,9 @@ SqlStatus RemoveFromParents(Context& c, const std::vector<Object>& dropped) {
   }
   for (const TableId id : parents) {
     if (gone.contains(id)) continue;
+    const bool partitioned = c.catalog().FindTable(id)->is_partitioned();
+    const ScopedLockMode mode(
+        c, partitioned ? LockKind::kAccessExclusive : LockKind::kShareUpdateExclusive);
     SQL_ASSIGN_OR_RETURN(TableDescriptor parent, c.Edit(id));
     std::erase_if(parent.children, [&gone](TableId child) { return gone.contains(child); });
     SQL_RETURN_IF_ERROR(c.Put(&parent));
@@ -170,7 +180,8 @@ SqlStatus TouchPartitions(Context& c, TableId id) {
 
 SqlStatus AddParent(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
   SQL_RETURN_IF_ERROR(CheckMayChangeParents(*table));
-  SQL_ASSIGN_OR_RETURN(const TablePtr parent, FindRelative(c, command.other));
+  SQL_ASSIGN_OR_RETURN(const TablePtr parent,
+                       LockRelative(c, command.other, LockKind::kShareUpdateExclusive));
   SQL_RETURN_IF_ERROR(CheckParentKind(*parent, *table, /*partition=*/false));
   if (std::ranges::count(table->parents, parent->id) > 0) {
     return {"42P07",
@@ -178,19 +189,20 @@ SqlStatus AddParent(Context& c, TableDescriptor* table, const parser::AlterComma
   }
   SQL_RETURN_IF_ERROR(CheckCanInherit(c, *parent, *table));
   table->parents.push_back(parent->id);
-  return SetChildBesideReaders(c, parent->id, table->id, /*present=*/true);
+  return SetChild(c, parent->id, table->id, /*present=*/true);
 }
 
 SqlStatus RemoveParent(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
   if (table->is_partition()) return CheckMayChangeParents(*table);
-  SQL_ASSIGN_OR_RETURN(const Relation parent, c.FindRelation(command.other, false));
+  SQL_ASSIGN_OR_RETURN(const Relation parent,
+                       c.LockRelation(command.other, LockKind::kAccessShare));
   if (parent.kind() != ObjectKind::kTable ||
       std::ranges::count(table->parents, parent.table->id) == 0) {
     return {"42P01", "relation " + Quoted(parent.name()) + " is not a parent of relation " +
                          Quoted(table->name)};
   }
   ForgetParent(c, parent.table->id, table);
-  return SetChildBesideReaders(c, parent.table->id, table->id, /*present=*/false);
+  return SetChild(c, parent.table->id, table->id, /*present=*/false);
 }
 
 }  // namespace borealis::ddl

@@ -7,18 +7,28 @@
 namespace borealis::ddl {
 namespace {
 
+// These options of a view decide what its queries return and accept.
+bool ConcernsQueries(const parser::Option& option) {
+  return option.name == "check_option" || option.name == "security_barrier" ||
+         option.name == "security_invoker";
+}
+
 wire::LockKind LockModeOfCommand(const parser::AlterCommand& command) {
   using enum parser::AlterAction;
   const parser::AlterAction action = command.action;
-  if (action == kValidateConstraint || action == kSetOptions || action == kResetOptions ||
-      action == kSetStatistics || action == kCluster || action == kAttachPartition ||
-      command.concurrently) {
+  const bool sets_options = action == kSetOptions || action == kResetOptions;
+  if (action == kValidateConstraint || action == kSetStatistics || action == kCluster ||
+      action == kAttachPartition || action == kFinalizeDetach || command.concurrently ||
+      (sets_options && std::ranges::none_of(command.options, ConcernsQueries))) {
     return wire::LockKind::kShareUpdateExclusive;
   }
   const bool lets_read =
-      action == kAddConstraint && command.constraint.kind == parser::ConstraintKind::kForeignKey;
+      action == kTriggerState ||
+      (action == kAddConstraint && command.constraint.kind == parser::ConstraintKind::kForeignKey);
   return lets_read ? wire::LockKind::kShareRowExclusive : wire::LockKind::kAccessExclusive;
 }
+
+}  // namespace
 
 bool RunsInSteps(const parser::Statement& statement) {
   using enum parser::StatementKind;
@@ -31,9 +41,7 @@ bool RunsInSteps(const parser::Statement& statement) {
   return statement.kind == kDrop && static_cast<const parser::DropStmt&>(statement).concurrently;
 }
 
-}  // namespace
-
-std::optional<wire::LockKind> LockModeOf(const parser::Statement& statement) {
+wire::LockKind LockModeOf(const parser::Statement& statement) {
   using enum parser::StatementKind;
   using wire::LockKind;
   const parser::StatementKind kind = statement.kind;
@@ -45,7 +53,7 @@ std::optional<wire::LockKind> LockModeOf(const parser::Statement& statement) {
     }
     return mode;
   }
-  if (RunsInSteps(statement)) return std::nullopt;
+  if (RunsInSteps(statement)) return LockKind::kShareUpdateExclusive;
   if (kind == kRefreshView && static_cast<const parser::RefreshViewStmt&>(statement).concurrently) {
     return LockKind::kExclusive;
   }
@@ -54,7 +62,8 @@ std::optional<wire::LockKind> LockModeOf(const parser::Statement& statement) {
     return LockKind::kShareUpdateExclusive;
   }
   const bool lets_read = kind == kCreateIndex || kind == kReindex || kind == kCreateTable ||
-                         kind == kAlterDomain || kind == kCreateSequence || kind == kAlterSequence;
+                         kind == kAlterDomain || kind == kCreateSequence ||
+                         kind == kAlterSequence || kind == kCreateTrigger || kind == kPublication;
   return lets_read ? LockKind::kShareRowExclusive : LockKind::kAccessExclusive;
 }
 

@@ -5,6 +5,7 @@
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/ddl/constraints.h"
 #include "writer-node/ddl/dependencies.h"
+#include "writer-node/ddl/foreign_keys.h"
 #include "writer-node/ddl/index_build.h"
 #include "writer-node/ddl/indexes.h"
 #include "writer-node/ddl/steps.h"
@@ -27,7 +28,7 @@ SqlStatus BuildConcurrently(Context& c, IndexBuild build, const IndexDefinition&
   const std::shared_ptr<catalog::IndexBuildRow> progress = c.host().ShowIndexBuild();
   DescribeIndexBuild(c, build, progress.get());
   progress->phase = "waiting for writers before build";
-  SQL_RETURN_IF_ERROR(RunChangingStep(c, build.table, [&](Context& step) -> SqlStatus {
+  const Step add = [&](Context& step) -> SqlStatus {
     SQL_ASSIGN_OR_RETURN(std::optional<IndexDescriptor> index, define(step));
     wanted = index.has_value();
     if (!index) return {};
@@ -38,8 +39,13 @@ SqlStatus BuildConcurrently(Context& c, IndexBuild build, const IndexDefinition&
     SQL_RETURN_IF_ERROR(step.Put(&table));
     // It is shown before it is stored, so that no other writer takes it for abandoned.
     progress->index = build.index = table.secondary.back().oid;
-    return ClaimIndexBuild(step, &build);
-  }));
+    return {};
+  };
+  // Whoever takes the build over starts with the scan, so its row must not come before the fence.
+  const Step claim = [&](Context& step) {
+    return wanted ? ClaimIndexBuild(step, &build) : SqlStatus();
+  };
+  SQL_RETURN_IF_ERROR(RunFencedStep(c, build.table, LockKind::kTableShare, add, claim));
   return wanted ? FinishIndexBuild(c, build, progress.get()) : SqlStatus();
 }
 
@@ -118,19 +124,21 @@ SqlResult<bool> ValidateBesideWriters(Context& c, const parser::AlterTableStmt& 
       !std::ranges::all_of(statement.commands, validates) || c.txn()->has_writes()) {
     return false;
   }
-  SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(statement.table, true));
+  const auto is_owner = [&c](const Relation& found) { return c.RequireOwner(found); };
+  SQL_ASSIGN_OR_RETURN(const Relation relation, c.LockRelation(statement.table, c.lock_mode(),
+                                                               is_owner, /*missing_ok=*/true));
   if (!relation || relation.kind() != ObjectKind::kTable || relation.table->heads_family())
     return false;
-  SQL_RETURN_IF_ERROR(c.RequireOwner(relation));
-  SQL_RETURN_IF_ERROR(c.Lock(*relation.table));
   const TableId id = relation.table->id;
   std::vector<Oid> wanted;
   for (const parser::AlterCommand& command : statement.commands) {
     const ConstraintDescriptor* constraint = relation.table->FindConstraint(command.name);
     if (!IsUnvalidated(constraint)) return false;
+    SQL_RETURN_IF_ERROR(LockReferenced(c, *constraint, LockKind::kRowShare));
     wanted.push_back(constraint->oid);
   }
   SQL_RETURN_IF_ERROR(RunReadingStep(c, [&](Context& step) -> SqlStatus {
+    step.set_certifies_scans(false);
     const TablePtr table = step.catalog().FindTable(id);
     for (const Oid oid : wanted) {
       const ConstraintDescriptor* constraint = table ? ConstraintByOid(*table, oid) : nullptr;

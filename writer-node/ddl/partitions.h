@@ -34,4 +34,9 @@ AlterFunction FinalizeDetach;
 // Runs ALTER INDEX ... ATTACH PARTITION.
 SqlStatus AttachIndex(Context& c, const Relation& parent, const parser::RelationName& name);
 
+// Runs DETACH PARTITION ... CONCURRENTLY. `detach` runs the command on the locked parent.
+using AlterRelationFunction = std::function<SqlStatus(Context&, const Relation&)>;
+SqlStatus DetachConcurrently(Context& c, const parser::AlterTableStmt& statement,
+                             const AlterRelationFunction& detach);
+
 }  // namespace borealis::ddl

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "writer-node/catalog/inheritance.h"
+#include "writer-node/ddl/foreign_keys.h"
 #include "writer-node/ddl/inheritance.h"
 
 namespace borealis::ddl {
@@ -48,6 +49,7 @@ class KeyCopier {
 
   // A delete in a referenced table that does not know of the new rows must not commit.
   SqlStatus TouchReferenced() {
+    const ScopedLockMode mode(c_, LockKind::kShareRowExclusive);
     for (const TableId id : referenced_) {
       SQL_ASSIGN_OR_RETURN(TableDescriptor touched, c_.Edit(id));
       SQL_RETURN_IF_ERROR(c_.Put(&touched));
@@ -83,7 +85,7 @@ class KeyCopier {
       copy.name = ChooseName(partition->name, names, "fkey", taken);
     }
     if (partition->id != fresh_ && !partition->is_partitioned()) {
-      SQL_RETURN_IF_ERROR(c_.Lock(*c_.catalog().FindTable(copy.ref_table)));
+      SQL_RETURN_IF_ERROR(LockReferenced(c_, copy, LockKind::kShareRowExclusive));
       SQL_RETURN_IF_ERROR(ValidateConstraint(c_, *partition, copy));
     }
     all.push_back(std::move(copy));

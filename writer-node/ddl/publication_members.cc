@@ -134,15 +134,17 @@ PublicationMembers MembersOf(const catalog::CatalogSnapshot& catalog, Oid public
   return members;
 }
 
-SqlResult<std::vector<TablePtr>> ListedTables(const Context& c,
+SqlResult<std::vector<TablePtr>> ListedTables(Context& c,
                                               const parser::PublicationTableDef& listed) {
-  SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(listed.name, false));
+  constexpr LockKind kMode = LockKind::kShareUpdateExclusive;
+  SQL_ASSIGN_OR_RETURN(const Relation relation, c.LockRelation(listed.name, kMode));
   if (relation.kind() != ObjectKind::kTable) return CheckPublishable(relation);
   std::vector<TablePtr> tables{relation.table};
   // Partitions are covered by their parent, without being listed.
   for (size_t i = 0; !listed.only && !relation.table->is_partitioned() && i < tables.size(); ++i) {
     for (const TableId id : tables[i]->children) {
       const TablePtr child = c.catalog().FindTable(id);
+      SQL_RETURN_IF_ERROR(c.Lock(*child, kMode));
       if (std::ranges::count(tables, child) == 0) tables.push_back(child);
     }
   }

@@ -36,7 +36,7 @@ SqlStatus LockWithoutDeadlock(Context& c, std::vector<TablePtr> tables) {
       continue;
     }
     if (!briefly || txn->failure() != txn::FailureKind::kLockNotAvailable) return locked;
-    txn->RollbackTo(start);
+    c.store().locks().RollbackTo(start);
     std::swap(tables[0], tables[i]);
     i = 0;
     ++round;

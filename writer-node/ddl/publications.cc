@@ -183,11 +183,12 @@ SqlStatus RequireFreePublicationName(const Context& c, const std::string& name) 
   return {"42710", "publication " + Quoted(name) + " already exists"};
 }
 
-SqlResult<PublicationDescriptor> OpenPublication(const Context& c, const std::string& name) {
+SqlResult<PublicationDescriptor> OpenPublication(Context& c, const std::string& name) {
   const catalog::PublicationPtr found = c.catalog().FindPublication(name);
   if (found == nullptr)
     return SqlStatus("42704", "publication " + Quoted(name) + " does not exist");
   SQL_RETURN_IF_ERROR(c.access().RequireOwner(found->owner, "publication", name));
+  SQL_RETURN_IF_ERROR(c.Translate(c.store().LockToChange(found.get())));
   return *found;
 }
 
@@ -241,7 +242,6 @@ SqlStatus DropPublications(Context& c, const parser::PublicationStmt& statement)
 }  // namespace
 
 SqlStatus RunPublicationStatement(Context& c, const parser::PublicationStmt& statement) {
-  c.set_lock_mode(wire::LockKind::kShareRowExclusive);
   if (statement.action == PublicationAction::kCreate) return CreatePublication(c, statement);
   if (statement.action == PublicationAction::kDrop) return DropPublications(c, statement);
   return AlterPublication(c, statement);

@@ -27,7 +27,7 @@ PublicationMembers MembersOf(const catalog::CatalogSnapshot& catalog, Oid public
 SqlResult<PublicationMembers> DefineMembers(Context& c, const PublicationDescriptor& publication,
                                             const std::vector<parser::PublicationTableDef>& tables);
 // Returns the table and, unless it says ONLY, those that inherit from it.
-SqlResult<std::vector<TablePtr>> ListedTables(const Context& c,
+SqlResult<std::vector<TablePtr>> ListedTables(Context& c,
                                               const parser::PublicationTableDef& listed);
 // Returns the memberships whose row filter or column list has the column.
 std::vector<Dependent> PublicationDependentsOf(const TableDescriptor& table,

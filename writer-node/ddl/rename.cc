@@ -18,6 +18,9 @@ namespace {
 
 using RefKind = Reference::Kind;
 
+constexpr std::string_view kDuplicateTable = "42P07";
+constexpr std::string_view kDuplicateObject = "42710";
+
 // Stores objects under new names, and then makes the stored expressions follow all of them at once.
 class Mover {
  public:
@@ -72,6 +75,8 @@ SqlStatus RenameSchema(Context& c, const std::string& from, const std::string& t
   if (schema.temporary_of) return sql::FeatureNotSupported("renaming a temporary schema");
   schema.name = to;
   SQL_RETURN_IF_ERROR(c.Put(&schema));
+  // Transactions that use the tables go on: they know them by their ids.
+  const ScopedLockMode mode(c, LockKind::kShareUpdateExclusive);
   Mover mover(c);
   const auto move_all = [&](const auto& objects) -> SqlStatus {
     for (const auto& [id, object] : objects) {
@@ -131,6 +136,8 @@ SqlStatus RenameRelation(Context& c, const Relation& relation,
   const std::string& to = statement.new_name;
   const bool whole = statement.what == parser::RenameKind::kObject;
   if (whole && !relation.index) {
+    const ScopedLockMode mode(c, LockKind::kAccessExclusive);  // also for ALTER INDEX
+    SQL_RETURN_IF_ERROR(relation.sequence ? c.Lock(*relation.sequence) : c.Lock(*relation.table));
     SQL_RETURN_IF_ERROR(c.CheckNameIsFree(relation.schema(), to, false).status());
     return relation.sequence ? RenameInSchema(c, *relation.sequence, to)
                              : RenameInSchema(c, *relation.table, to);
@@ -185,7 +192,7 @@ SqlStatus MoveToSchema(Context& c, const T& object, const std::string& schema, M
   }
   SQL_ASSIGN_OR_RETURN(const Placement target, c.Place(name));
   SqlStatus moved = mover->Move(object, target.schema_oid, target.schema, object.name);
-  if (moved.message().ends_with("already exists")) {
+  if (moved.sqlstate() == kDuplicateTable || moved.sqlstate() == kDuplicateObject) {
     moved.mutable_error().message += " in schema " + Quoted(schema);
   }
   return moved;

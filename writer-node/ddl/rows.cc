@@ -43,12 +43,14 @@ SqlStatus ContainsNulls(const TableDescriptor& table, const ColumnDescriptor& co
   return AboutTable(std::move(error), table, "");
 }
 
-// Returns the range of the table's rows, after recording it as read.
+// Returns the range of the table's rows, after recording it as read. The lock keeps out the writers
+// that would make that READ fail.
 SqlResult<txn::ScanSpec> ReadAllRows(Context& c, const TableDescriptor& table) {
   txn::ScanSpec spec;
   spec.start = wire::MakeKeyPrefix(wire::Keyspace::kUser, table.id, table.primary.id);
   spec.end = wire::PrefixEnd(spec.start);
   if (!c.certifies_scans()) return spec;
+  SQL_RETURN_IF_ERROR(c.Lock(table, LockKind::kTableShare));
   SQL_RETURN_IF_ERROR(c.Translate(c.txn()->AddReadRange(spec.start, spec.end)));
   return spec;
 }
@@ -82,6 +84,7 @@ class ForeignKeyValidator {
   SqlStatus Run() {
     // A parent row that goes away before this transaction commits shows in this range.
     if (c_.certifies_scans()) {
+      SQL_RETURN_IF_ERROR(c_.Lock(parent_, LockKind::kTableShare));
       SQL_RETURN_IF_ERROR(
           c_.Translate(c_.txn()->AddReadRange(codec_.prefix(), wire::PrefixEnd(codec_.prefix()))));
     }

@@ -97,7 +97,7 @@ SqlStatus SetOwningColumn(Context& c, const parser::QualifiedName& name, Sequenc
   table_name.name = name[name.size() - 2];
   if (name.size() > 2) table_name.schema = name[name.size() - 3];
   if (name.size() > 3) table_name.catalog = name[name.size() - 4];
-  SQL_ASSIGN_OR_RETURN(const Relation owner, c.FindRelation(table_name, false));
+  SQL_ASSIGN_OR_RETURN(const Relation owner, c.LockRelation(table_name, LockKind::kAccessShare));
   if (owner.kind() != ObjectKind::kTable && owner.kind() != ObjectKind::kView) {
     return {"42809", "sequence cannot be owned by relation " + Quoted(owner.name())};
   }
@@ -114,9 +114,8 @@ SqlStatus SetOwningColumn(Context& c, const parser::QualifiedName& name, Sequenc
   }
   s->owned_by_table = owner.table->id;
   s->owned_by_column = column->id;
-  // A new version of the table keeps a concurrent DROP TABLE from leaving the sequence behind.
-  SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(owner.table->id));
-  return c.Put(&table);
+  // A concurrent DROP of the table or the column must not leave the sequence behind.
+  return c.Translate(c.store().PinObject(c.catalog(), owner.table->oid));
 }
 
 SqlStatus StoreNewSequence(Context& c, const parser::SequenceOptions& options,
@@ -189,6 +188,8 @@ SqlStatus CreateColumnSequence(Context& c, const TableDescriptor& table, ColumnD
 SqlStatus ChangeSequence(Context& c, SequenceDescriptor sequence,
                          const parser::SequenceOptions& options, sql::TypeOid type) {
   if (options.name) return {"42601", "invalid sequence option SEQUENCE NAME"};
+  SQL_RETURN_IF_ERROR(
+      c.Translate(c.store().locks().LockRelation(sequence.id, LockKind::kShareRowExclusive)));
   const SequenceDescriptor old = sequence;
   SQL_RETURN_IF_ERROR(ApplySequenceOptions(c, options, type, false, &sequence));
   const bool restart = options.restart || options.restart_bare;

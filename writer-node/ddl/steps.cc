@@ -2,11 +2,14 @@
 
 #include <memory>
 
+#include "writer-node/catalog/definition_fence.h"
+#include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/executor/executor.h"
 
 namespace borealis::ddl {
 namespace {
 
+constexpr std::string_view kStepLost = "40001";
 constexpr int kStepConflictsMax = 100;
 // Writers queue behind a request for a strong lock, so it is withdrawn after this long. Each
 // further request waits twice as long, or overlapping writers could keep it out for ever.
@@ -25,18 +28,17 @@ class StepHost final : public Host {
 
   // `mode` is that of the lock on each table that the step changes.
   SqlStatus Run(const Step& step, std::string_view text, bool commit,
-                wire::LockKind mode = wire::LockKind::kExclusive) {
-    Context c(*this, text);
-    c.set_lock_mode(mode);
-    SQL_RETURN_IF_ERROR(c.Refresh());
-    SQL_RETURN_IF_ERROR(step(c));
-    if (!commit) return {};
-    const bool changes_catalog = txn_->system_writes() != 0;
-    SQL_ASSIGN_OR_RETURN(const txn::CommitResult result, c.Translate(txn_->Commit()));
-    if (!changes_catalog) return {};
-    // The session's next statement is planned for the newest catalog at hand.
-    return c.Translate(
-        catalog()->manager()->storage()->WaitForLocal(result.version, txn_->options().quorum_wait));
+                LockKind mode = LockKind::kShareUpdateExclusive) {
+    const txn::Savepoint start = txn_->SetSavepoint();
+    for (;;) {
+      Context c(*this, text);
+      c.set_lock_mode(mode);
+      SQL_RETURN_IF_ERROR(c.Refresh());
+      SqlStatus status = step(c);
+      if (status.ok()) return commit ? Commit(c) : status;
+      if (!catalog::CatalogChangedDuringLock(*txn_)) return status;
+      txn_->RestartStatementAt(start);
+    }
   }
 
   txn::Txn* txn() override { return txn_.get(); }
@@ -58,6 +60,15 @@ class StepHost final : public Host {
   }
 
  private:
+  SqlStatus Commit(Context& c) {
+    const bool changes_catalog = txn_->system_writes() != 0;
+    SQL_ASSIGN_OR_RETURN(const txn::CommitResult result, c.Translate(txn_->Commit()));
+    if (!changes_catalog) return {};
+    // The session's next statement is planned for the newest catalog at hand.
+    return c.Translate(
+        catalog()->manager()->storage()->WaitForLocal(result.version, txn_->options().quorum_wait));
+  }
+
   Host& outer_;
   const Oid database_;
   std::unique_ptr<txn::Txn> txn_;
@@ -87,7 +98,7 @@ SqlStatus RunLockedStep(Context& c, TableId table, wire::LockKind mode,
     const Status locked = host.txn()->LockTable(table, mode);
     SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *host.txn(), &c.catalog()));
     SqlStatus status = host.Run(step, c.options().text, /*commit=*/true, mode);
-    if (status.sqlstate() != "40001" || conflicts == kStepConflictsMax) return status;
+    if (status.sqlstate() != kStepLost || conflicts == kStepConflictsMax) return status;
   }
 }
 
@@ -105,6 +116,10 @@ SqlStatus WithTableHeld(Context& c, TableId table, const std::function<SqlStatus
   SQL_RETURN_IF_ERROR(steps());
   c.txn()->RollbackTo(before);
   return {};
+}
+
+void ReleaseLocksForSteps(Context& c) {
+  c.store().locks().RollbackTo(0);
 }
 
 SqlStatus RunStep(Context& c, const Step& step) {
@@ -125,6 +140,41 @@ SqlStatus RunQuietStep(Context& c, TableId table, const Step& step) {
   if (!c.txn()->waits()) return RunChangingStep(c, table, step);
   return RunLockedStep(c, table, wire::LockKind::kShareUpdateExclusive,
                        c.txn()->options().lock_timeout, step);
+}
+
+SqlStatus RunFencedStep(Context& c, TableId table, LockKind awaited, const Step& step,
+                        const Step& then) {
+  const TablePtr known = c.catalog().FindTable(table);
+  if (!c.txn()->waits() || known == nullptr || known->persistence == Persistence::kTemporary) {
+    return RunChangingStep(c, table, [&](Context& both) -> SqlStatus {
+      SQL_RETURN_IF_ERROR(step(both));
+      return then(both);
+    });
+  }
+  uint32_t schema_version = 0;
+  SQL_RETURN_IF_ERROR(RunQuietStep(c, table, [&](Context& change) -> SqlStatus {
+    SQL_RETURN_IF_ERROR(step(change));
+    if (const TablePtr now = change.catalog().FindTable(table))
+      schema_version = now->schema_version;
+    return {};
+  }));
+  // Statements that begin from here on go by the new definition, also those that take no round.
+  c.host().catalog()->manager()->AwaitWriters();
+  SQL_RETURN_IF_ERROR(c.Translate(catalog::AwaitDefinitionUsers(c.txn(), table, awaited)));
+  return RunQuietStep(c, table, [&](Context& fence) -> SqlStatus {
+    if (const TablePtr now = fence.catalog().FindTable(table)) {
+      SQL_RETURN_IF_ERROR(
+          fence.Translate(catalog::FenceDefinitions(fence.txn(), *now, schema_version)));
+    }
+    return then(fence);
+  });
+}
+
+SqlStatus RunStepUnderLocks(Context& c, LockKind mode, const Step& step) {
+  for (int conflicts = 0;; ++conflicts) {
+    SqlStatus status = StepHost(c).Run(step, c.options().text, /*commit=*/true, mode);
+    if (status.sqlstate() != kStepLost || conflicts == kStepConflictsMax) return status;
+  }
 }
 
 SqlStatus HoldOffWriters(Context& c, TableId table) {

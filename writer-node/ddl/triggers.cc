@@ -118,7 +118,8 @@ SqlResult<TriggerDescriptor> DescribeTrigger(Context& c, const TableDescriptor& 
     trigger.columns.push_back(column->id);
   }
   if (statement.referenced) {
-    SQL_ASSIGN_OR_RETURN(const Relation referenced, c.FindRelation(*statement.referenced, false));
+    SQL_ASSIGN_OR_RETURN(const Relation referenced,
+                         c.LockRelation(*statement.referenced, LockKind::kAccessShare));
     if (referenced.kind() != ObjectKind::kTable)
       return WrongKind(referenced.name(), ObjectKind::kTable);
     trigger.referenced = referenced.table->oid;
@@ -171,10 +172,13 @@ SqlStatus AlterPart(Context& c, const parser::AlterTablePartStmt& statement, Tab
 }  // namespace
 
 SqlStatus CreateTrigger(Context& c, const parser::CreateTriggerStmt& statement) {
-  SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(statement.table, false));
-  SQL_RETURN_IF_ERROR(CheckTriggerKind(relation, statement));
-  SQL_RETURN_IF_ERROR(c.RequireUserTable(*relation.table));
-  SQL_RETURN_IF_ERROR(c.access().RequireOnTable(*relation.table, catalog::kTriggerPrivilege));
+  const auto may_create = [&](const Relation& found) -> SqlStatus {
+    SQL_RETURN_IF_ERROR(CheckTriggerKind(found, statement));
+    SQL_RETURN_IF_ERROR(c.RequireUserTable(*found.table));
+    return c.access().RequireOnTable(*found.table, catalog::kTriggerPrivilege);
+  };
+  SQL_ASSIGN_OR_RETURN(const Relation relation,
+                       c.LockRelation(statement.table, c.lock_mode(), may_create));
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(relation.table->id));
   SQL_ASSIGN_OR_RETURN(TriggerDescriptor trigger, DescribeTrigger(c, table, statement));
   const auto old = std::ranges::find(table.triggers, trigger.name, &TriggerDescriptor::name);

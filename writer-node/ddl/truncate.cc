@@ -12,16 +12,20 @@
 namespace borealis::ddl {
 namespace {
 
+SqlStatus CheckMayTruncate(const Context& c, const TableDescriptor& table) {
+  SQL_RETURN_IF_ERROR(c.RequireUserTable(table));
+  return c.access().RequireOnTable(table, catalog::kTruncatePrivilege);
+}
+
 // The privilege on a table covers those below it.
 SqlStatus AddToTruncate(Context& c, const TablePtr& table, bool with_children,
                         std::vector<TablePtr>* tables) {
-  SQL_RETURN_IF_ERROR(c.RequireUserTable(*table));
-  SQL_RETURN_IF_ERROR(c.access().RequireOnTable(*table, catalog::kTruncatePrivilege));
   std::vector<TablePtr> all;
   if (with_children) all = catalog::DescendantsOf(c.catalog(), *table);
   all.insert(all.begin(), table);
   for (const TablePtr& each : all) {
     if (!c.RequireUserTable(*each).ok()) continue;  // a temporary child of another session
+    SQL_RETURN_IF_ERROR(c.Lock(*each));
     SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *each, "TRUNCATE"));
     if (std::ranges::find(*tables, each) == tables->end()) tables->push_back(each);
   }
@@ -32,8 +36,15 @@ SqlStatus RestartOwnedSequences(Context& c, TableId table) {
   parser::SequenceOptions restart;
   restart.restart_bare = true;
   for (const catalog::SequencePtr& sequence : c.catalog().SequencesOwnedBy(table)) {
-    SQL_RETURN_IF_ERROR(c.access().RequireOwner(sequence->owner, "sequence", sequence->name));
     SQL_RETURN_IF_ERROR(ChangeSequence(c, *sequence, restart));
+  }
+  return {};
+}
+
+SqlStatus LockOwnedSequences(Context& c, TableId table) {
+  for (const catalog::SequencePtr& sequence : c.catalog().SequencesOwnedBy(table)) {
+    SQL_RETURN_IF_ERROR(c.access().RequireOwner(sequence->owner, "sequence", sequence->name));
+    SQL_RETURN_IF_ERROR(c.Lock(*sequence));
   }
   return {};
 }
@@ -48,10 +59,13 @@ SqlStatus EmptyTable(Context& c, TableId id) {
 
 SqlStatus Truncate(Context& c, const parser::TruncateStmt& statement) {
   std::vector<TablePtr> tables;
+  const auto may_truncate = [&c](const Relation& found) {
+    return found.kind() == ObjectKind::kTable ? CheckMayTruncate(c, *found.table)
+                                              : WrongKind(found.name(), ObjectKind::kTable);
+  };
   for (const parser::RelationName& name : statement.tables) {
-    SQL_ASSIGN_OR_RETURN(const Relation relation, c.FindRelation(name, false));
-    if (relation.kind() != ObjectKind::kTable)
-      return WrongKind(relation.name(), ObjectKind::kTable);
+    SQL_ASSIGN_OR_RETURN(const Relation relation,
+                         c.LockRelation(name, c.lock_mode(), may_truncate));
     if (name.only && relation.table->is_partitioned()) {
       return SqlStatus("42809", "cannot truncate only a partitioned table")
           .WithHint(
@@ -71,9 +85,13 @@ SqlStatus Truncate(Context& c, const parser::TruncateStmt& statement) {
                       " at the same time, or use TRUNCATE ... CASCADE.");
       }
       c.Notice("00000", "truncate cascades to table " + child);
+      SQL_RETURN_IF_ERROR(CheckMayTruncate(c, *inbound.child));
       SQL_RETURN_IF_ERROR(
           AddToTruncate(c, inbound.child, inbound.child->is_partitioned(), &tables));
     }
+  }
+  for (const TablePtr& table : tables) {
+    if (statement.restart_identity) SQL_RETURN_IF_ERROR(LockOwnedSequences(c, table->id));
   }
   for (const TablePtr& table : tables)
     SQL_RETURN_IF_ERROR(FireTruncateTriggers(c, table->id, /*before=*/true));

@@ -106,6 +106,7 @@ SqlStatus AlterEnum(Context& c, const parser::AlterEnumStmt& statement) {
   if (found.type == nullptr || found.type->kind != catalog::TypeKind::kEnum) {
     return {"42809", statement.name.name + " is not an enum"};
   }
+  SQL_RETURN_IF_ERROR(c.Translate(c.store().LockToChange(found.type.get())));
   SQL_RETURN_IF_ERROR(CheckLabel(statement.label));
   TypeDescriptor type = *found.type;
   const auto position = [&](const std::string& label) {

@@ -143,8 +143,8 @@ SqlStatus CreateView(Context& c, const parser::CreateViewStmt& statement) {
     const TablePtr old = c.catalog().FindTable(placement.schema, name.name);
     if (old == nullptr || !old->is_view()) return WrongKind(name.name, ObjectKind::kView);
     SQL_RETURN_IF_ERROR(c.RequireOwner({old, {}, nullptr}));
-    SQL_RETURN_IF_ERROR(CheckReplacement(*old, columns, statement.columns));
     SQL_ASSIGN_OR_RETURN(view, c.Edit(old->id));
+    SQL_RETURN_IF_ERROR(CheckReplacement(view, columns, statement.columns));
   } else {
     SQL_RETURN_IF_ERROR(c.CheckNameIsFree(placement.schema, name.name, false).status());
     SQL_ASSIGN_OR_RETURN(view, NewRelation(c, placement, name.name, RelationKind::kView));
@@ -193,6 +193,7 @@ SqlStatus CreateTableAs(Context& c, const parser::CreateTableAsStmt& statement, 
   }
   // The query runs first: the new name may hide one that it reads.
   if (statement.with_data) {
+    SQL_RETURN_IF_ERROR(c.Translate(c.store().LockNames(&table)));
     SQL_ASSIGN_OR_RETURN(const uint64_t rows,
                          LoadQuery(c, table, *statement.query, c.options().text));
     *tag = "SELECT " + std::to_string(rows);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "writer-node/catalog/definition_fence.h"
 #include "writer-node/executor/constraint_errors.h"
 
 namespace borealis::executor {
@@ -32,7 +33,7 @@ SqlStatus UseMemberForChange(ExecState* state, const catalog::TablePtr& table) {
   txn::Txn& txn = state->txn();
   SQL_RETURN_IF_ERROR(
       state->TxnError(txn.LockReachedTable(table->id, wire::LockKind::kRowExclusive)));
-  SQL_RETURN_IF_ERROR(state->TxnError(txn.UseDefinition(table->id, /*may_change=*/true)));
+  SQL_RETURN_IF_ERROR(state->TxnError(catalog::UseDefinition(&txn, *table, /*may_change=*/true)));
   const Result<catalog::SnapshotPtr> catalog = state->context.catalog->ForTxn(&txn);
   if (!catalog.ok()) return state->TxnError(catalog.status());
   const catalog::TablePtr now = (*catalog)->ForDatabase(table->database)->FindTable(table->id);

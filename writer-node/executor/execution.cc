@@ -1,6 +1,7 @@
 // The top of an execution: streaming for what only reads, run-to-the-end with its two reasons to
 // run again for what changes or locks rows.
 #include "common/env/loop_lock.h"
+#include "writer-node/catalog/definition_fence.h"
 #include "writer-node/executor/before_images.h"
 #include "writer-node/executor/code_host.h"
 #include "writer-node/executor/dml.h"
@@ -158,7 +159,7 @@ struct Execution::Impl {
     for (const catalog::TablePtr& table : all ? plan->dependencies : plan->accessed) {
       const bool may_change = plan->modifying_ctes || (MainDmlNode(*plan) != nullptr &&
                                                        MainDmlNode(*plan)->table->id == table->id);
-      Status status = state.txn().UseDefinition(table->id, may_change);
+      Status status = catalog::UseDefinition(&state.txn(), *table, may_change);
       if (!status.ok()) return state.TxnError(status);
     }
     return {};

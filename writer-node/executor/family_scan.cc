@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/env/loop_lock.h"
+#include "writer-node/catalog/definition_fence.h"
 #include "writer-node/executor/sort.h"
 
 namespace borealis::executor {
@@ -61,7 +62,8 @@ class FamilyScanOp final : public Operator {
     SQL_RETURN_IF_ERROR(state_->TxnError(txn.LockReachedTable(
         table, node_.keeps_rows ? wire::LockKind::kRowShare : wire::LockKind::kAccessShare)));
     if (state_->plan.read_only) return {};
-    return state_->TxnError(txn.UseDefinition(table, /*may_change=*/false));
+    return state_->TxnError(
+        catalog::UseDefinition(&txn, *node_.family->members[member].table, /*may_change=*/false));
   }
 
   SqlResult<Operator*> OpenNext() {

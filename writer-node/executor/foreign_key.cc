@@ -5,6 +5,7 @@
 #include <set>
 #include <unordered_map>
 
+#include "writer-node/catalog/definition_fence.h"
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/reference_key.h"
@@ -14,8 +15,9 @@ namespace borealis::executor {
 namespace {
 
 Status UseReachedTable(txn::Txn* txn, const catalog::TableDescriptor& table, bool may_change) {
-  RETURN_IF_ERROR(txn->LockReachedTable(table.id, wire::LockKind::kRowShare));
-  return txn->UseDefinition(table.id, may_change);
+  RETURN_IF_ERROR(txn->LockReachedTable(
+      table.id, may_change ? wire::LockKind::kRowExclusive : wire::LockKind::kRowShare));
+  return catalog::UseDefinition(txn, table, may_change);
 }
 
 bool HasNullValue(const Row& values) {

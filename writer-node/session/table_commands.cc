@@ -81,29 +81,91 @@ SqlResult<std::vector<catalog::TablePtr>> TablesToMaintain(StatementContext& con
   return tables;
 }
 
-// Waits for DDL on each table, or leaves the table out with SKIP_LOCKED. No lock is kept: the
-// statistics are stored apart from the descriptor.
-SqlStatus AwaitDdl(StatementContext& context, const parser::VacuumStmt& stmt,
-                   std::vector<catalog::TablePtr>* tables) {
-  const bool skips = std::ranges::any_of(stmt.options, [](const parser::Option& option) {
-    return option.name == "skip_locked" && ParseSettingBool(option.value.value_or("on")) != false;
+bool HasVacuumOption(const parser::VacuumStmt& stmt, std::string_view name) {
+  return std::ranges::any_of(stmt.options, [name](const parser::Option& option) {
+    return option.name == name && ParseSettingBool(option.value.value_or("on")) != false;
   });
+}
+
+// Warns of a table that is left out, if the statement names it.
+void WarnOfSkipped(StatementContext& context, const parser::VacuumStmt& stmt,
+                   const catalog::TableDescriptor& table, const char* sqlstate, const char* why) {
+  if (std::ranges::count(stmt.tables, table.name, &parser::RelationName::name) == 0) return;
+  context.Warn(sqlstate, std::string("skipping ") + (stmt.vacuum ? "vacuum" : "analyze") + " of " +
+                             InQuotes(table.name) + " --- " + why);
+}
+
+// Locks the table against DDL. Returns false if SKIP_LOCKED leaves it out, or if it is gone by
+// then.
+SqlResult<bool> LockToMaintain(StatementContext& context, const parser::VacuumStmt& stmt,
+                               const catalog::TableDescriptor& table) {
+  constexpr const char* kLockNotAvailable = "55P03";
+  constexpr const char* kUndefinedTable = "42P01";
   txn::Txn* txn = context.txn();
-  SetLockTimeouts(context.settings(), txn);
+  if (!txn->waits()) return true;
+  const bool skips = HasVacuumOption(stmt, "skip_locked");
   const txn::Savepoint savepoint = txn->SetSavepoint();
-  for (catalog::TablePtr& table : *tables) {
-    const Status status = txn->LockTable(table->id, wire::LockKind::kShareUpdateExclusive,
-                                         skips ? txn::WaitPolicy::kNoWait : txn::WaitPolicy::kWait);
-    if (skips && txn->failure() == txn::FailureKind::kLockNotAvailable) {
-      context.Warn("55P03", std::string("skipping ") + (stmt.vacuum ? "vacuum" : "analyze") +
-                                " of " + InQuotes(table->name) + " --- lock not available");
-      table = nullptr;
-    } else {
-      SQL_RETURN_IF_ERROR(executor::FromTxn(status, *txn, nullptr));
-    }
+  const Status status = txn->LockTable(table.id, wire::LockKind::kShareUpdateExclusive,
+                                       skips ? txn::WaitPolicy::kNoWait : txn::WaitPolicy::kWait);
+  if (skips && txn->failure() == txn::FailureKind::kLockNotAvailable) {
+    WarnOfSkipped(context, stmt, table, kLockNotAvailable, "lock not available");
     txn->RollbackTo(savepoint);
+    return false;
   }
-  std::erase(*tables, nullptr);
+  SQL_RETURN_IF_ERROR(executor::FromTxn(status, *txn, nullptr));
+  txn->AdvanceSnapshot();
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr now, context.ExactCatalog());
+  if (now->FindTable(table.id) != nullptr) return true;
+  WarnOfSkipped(context, stmt, table, kUndefinedTable, "relation no longer exists");
+  return false;
+}
+
+// Stores the statistics of the table as `txn` sees it, which may be newer than `named`.
+SqlStatus AnalyzeLocked(StatementContext& context, txn::Txn* txn,
+                        const catalog::TableDescriptor& named) {
+  SQL_ASSIGN_OR_RETURN_BASE(const catalog::SnapshotPtr now,
+                            context.services().catalog->ForTxn(txn));
+  const catalog::SnapshotPtr database = now->ForDatabase(named.database);
+  const catalog::TablePtr table = database->FindTable(named.id);
+  if (table == nullptr) return {};
+  const auto check_cancel = [&context] {
+    return context.functions().CheckCancel().ok() ? Status::Ok()
+                                                  : Cancelled("ANALYZE was cancelled");
+  };
+  return executor::FromTxn(catalog::AnalyzeTable(txn, *table, check_cancel), *txn, database.get());
+}
+
+// Does that in a transaction of its own, and returns its version.
+SqlResult<Version> AnalyzeAndCommit(StatementContext& context,
+                                    const catalog::TableDescriptor& table) {
+  txn::TxnOptions options = context.txn()->options();
+  options.consistency = txn::ReadConsistency::kStrong;
+  const std::unique_ptr<txn::Txn> txn = context.services().txns->Begin(options);
+  txn->BeginStatement();
+  SQL_RETURN_IF_ERROR(AnalyzeLocked(context, txn.get(), table));
+  const Result<txn::CommitResult> committed = txn->Commit();
+  SQL_RETURN_IF_ERROR(executor::FromTxn(committed.status(), *txn, nullptr));
+  return committed->version;
+}
+
+// Holds no table's lock while it waits for that of another.
+SqlStatus MaintainOneByOne(StatementContext& context, const parser::VacuumStmt& stmt,
+                           const std::vector<catalog::TablePtr>& tables, bool analyze) {
+  txn::Txn* txn = context.txn();
+  const txn::Savepoint unlocked = txn->SetSavepoint();
+  Version last;
+  for (const catalog::TablePtr& table : tables) {
+    SQL_ASSIGN_OR_RETURN(const bool locked, LockToMaintain(context, stmt, *table));
+    if (locked && analyze) {
+      SQL_ASSIGN_OR_RETURN(const Version version, AnalyzeAndCommit(context, *table));
+      last = std::max(last, version);
+    }
+    txn->RollbackTo(unlocked);
+  }
+  if (!last) return {};
+  // The next statement is planned for the newest catalog at hand.
+  SQL_RETURN_IF_BASE_ERROR(txn->storage()->WaitForLocal(last, txn->options().quorum_wait));
+  context.services().txns->AwaitWriters();
   return {};
 }
 
@@ -187,24 +249,20 @@ SqlStatus ExecuteVacuum(StatementContext& context, const parser::VacuumStmt& stm
   }
   context.txn()->BeginStatement();
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, context.ExactCatalog());
-  SQL_ASSIGN_OR_RETURN(std::vector<catalog::TablePtr> tables,
+  SQL_ASSIGN_OR_RETURN(const std::vector<catalog::TablePtr> tables,
                        TablesToMaintain(context, snapshot, stmt));
-  if (context.txn()->waits()) SQL_RETURN_IF_ERROR(AwaitDdl(context, stmt, &tables));
+  SetLockTimeouts(context.settings(), context.txn());
+  // Statistics are stored by a transaction, which a read-only one cannot do.
   const bool analyze =
-      !stmt.vacuum || std::ranges::any_of(stmt.options, [](const parser::Option& option) {
-        return option.name == "analyze" &&
-               ParseSettingBool(option.value.value_or("on")).value_or(true);
-      });
-  // Statistics are stored by the transaction, which a read-only one cannot do.
-  if (!analyze || context.block().read_only()) return {};
-  const auto check_cancel = [&context] {
-    return context.functions().CheckCancel().ok() ? Status::Ok()
-                                                  : Cancelled("ANALYZE was cancelled");
-  };
+      (!stmt.vacuum || HasVacuumOption(stmt, "analyze")) && !context.block().read_only();
+  const bool is_alone = context.txn()->waits() && context.RequireOwnTransaction("ANALYZE").ok();
+  if (is_alone || !analyze) {
+    return MaintainOneByOne(context, stmt, tables, analyze);
+  }
   context.block().set_has_ddl();
   for (const catalog::TablePtr& table : tables) {
-    const Status status = catalog::AnalyzeTable(context.txn(), *table, check_cancel);
-    SQL_RETURN_IF_ERROR(executor::FromTxn(status, *context.txn(), snapshot.get()));
+    SQL_ASSIGN_OR_RETURN(const bool locked, LockToMaintain(context, stmt, *table));
+    if (locked) SQL_RETURN_IF_ERROR(AnalyzeLocked(context, context.txn(), *table));
   }
   return {};
 }

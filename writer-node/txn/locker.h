@@ -12,13 +12,10 @@
 #include "common/env/fiber.h"
 #include "common/locks/certified.h"
 #include "common/locks/client.h"
+#include "writer-node/txn/lock_ids.h"
 #include "writer-node/txn/txn.h"
 
 namespace borealis::txn {
-
-// The lock on a name is that of a table which does not exist: real ids count up from 1, and these
-// have the highest bit set. Names with equal hashes only wait for each other without need.
-TableId NameLockId(ByteView name_key);
 
 // Row locks of one table that go to the leader together.
 struct RowLockBatch {

@@ -4,7 +4,6 @@
 
 #include "writer-node/binder/routines.h"
 #include "writer-node/catalog/encoding.h"
-#include "writer-node/catalog/lock_for_change.h"
 
 namespace borealis::session {
 namespace {
@@ -220,18 +219,18 @@ SqlStatus CatalogChange::Stored(const Status& status) {
   return context_.functions().CheckCancel();
 }
 
-// Privileges, owners and comments are no concern of transactions that are writing to the table.
+// Privileges and comments are no concern of transactions that are writing to a table.
 SqlStatus CatalogChange::Put(CatalogObject& object) {
-  txn::Txn* txn = context_.txn();
-  if (const auto* table = object.As<catalog::TableDescriptor>(); table != nullptr && txn->waits()) {
-    const Status locked = catalog::LockForChange(context_.services().catalog, txn, table->id,
-                                                 wire::LockKind::kShareUpdateExclusive, IndexId());
-    SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *txn, snapshot_.get()));
-  }
   return Stored(std::visit([this](auto& d) { return ddl_.Put(&d); }, object.descriptor));
 }
 
+SqlStatus CatalogChange::Lock(const CatalogObject& object) {
+  return Stored(
+      std::visit([this](const auto& d) { return ddl_.LockToChange(&d); }, object.descriptor));
+}
+
 SqlStatus CatalogChange::RelyOnRole(catalog::Oid role) {
+  if (context_.txn()->waits()) return {};
   return executor::FromTxn(context_.txn()->AddRead(catalog::RoleKey(role)), *context_.txn(),
                            snapshot_.get());
 }

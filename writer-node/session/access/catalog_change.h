@@ -53,7 +53,11 @@ class CatalogChange {
   // Converts the result of a call of ddl(), and renews snapshot().
   sql::SqlStatus Stored(const Status& status);
   sql::SqlStatus Put(CatalogObject& object);
-  // Makes the commit fail if another transaction changes the role meanwhile.
+  // Waits for other changes of the object, as Put() does. It is for a statement that finds nothing
+  // to change, which may be different after them.
+  sql::SqlStatus Lock(const CatalogObject& object);
+  // Makes an optimistic transaction fail if another one changes the role meanwhile. One that waits
+  // for locks goes by the rights that the role has at each statement, as in PostgreSQL.
   sql::SqlStatus RelyOnRole(catalog::Oid role);
 
  private:

@@ -7,17 +7,14 @@
 #include <variant>
 #include <vector>
 
+#include "writer-node/catalog/object_kinds.h"
 #include "writer-node/catalog/privileges.h"
 
 namespace borealis::session {
 
 // A copy of a descriptor, to be changed and stored with CatalogChange::Put().
 struct CatalogObject {
-  std::variant<catalog::TableDescriptor, catalog::SequenceDescriptor, catalog::SchemaDescriptor,
-               catalog::TypeDescriptor, catalog::CollationDescriptor, catalog::DatabaseDescriptor,
-               catalog::RoutineDescriptor, catalog::ExtensionDescriptor,
-               catalog::PublicationDescriptor>
-      descriptor;
+  catalog::KindsWithOwner::Value descriptor;
 
   // Returns null for an object of another kind.
   template <typename Descriptor>

@@ -82,7 +82,7 @@ SqlStatus SetComment(CatalogChange& change, const parser::CommentStmt& stmt) {
                                                                stmt.object.signature));
   SQL_ASSIGN_OR_RETURN(std::string* const comment, FindComment(stmt.object, object));
   SQL_RETURN_IF_ERROR(change.RequireOwner(object));
-  if (*comment == stmt.text) return {};
+  if (*comment == stmt.text) return change.Lock(object);
   *comment = stmt.text;
   return change.Put(object);
 }

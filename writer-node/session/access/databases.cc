@@ -218,7 +218,7 @@ SqlStatus DropDatabase(CatalogChange& change, const parser::DatabaseStmt& stmt) 
       SQL_RETURN_IF_ERROR(change.Stored(change.ddl().Put(&role)));
     }
   }
-  return change.Stored(change.ddl().Remove(database));
+  return change.Stored(change.ddl().Remove(&database));
 }
 
 }  // namespace borealis::session

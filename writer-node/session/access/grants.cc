@@ -179,7 +179,7 @@ SqlStatus Granter::Apply(CatalogObject object) {
   if (kind == AclKind::kRelation) {
     SQL_RETURN_IF_ERROR(ApplyToColumns(object.As<catalog::TableDescriptor>(), privileges));
   }
-  return object.descriptor == before.descriptor ? SqlStatus() : change_.Put(object);
+  return object.descriptor == before.descriptor ? change_.Lock(object) : change_.Put(object);
 }
 
 SqlResult<CatalogObject> FindGrantTarget(CatalogChange& change, TargetKind kind,

@@ -74,6 +74,11 @@ SqlStatus CheckMayGiveAway(CatalogChange& change, CatalogObject& object, Oid own
 SqlStatus ChangeOwner(CatalogChange& change, CatalogObject& object, Oid owner) {
   if (object.owner() == owner) return {};
   SQL_RETURN_IF_ERROR(CheckMayGiveAway(change, object, owner));
+  // The owner decides which policies apply to a table's users, and what a view may read.
+  if (const auto* table = object.As<catalog::TableDescriptor>()) {
+    SQL_RETURN_IF_ERROR(change.Stored(
+        change.ddl().locks().LockRelation(table->id, wire::LockKind::kAccessExclusive)));
+  }
   for (catalog::Acl* acl : object.acls()) catalog::ChangeAclOwner(acl, object.owner(), owner);
   object.owner() = owner;
   return change.Put(object);

@@ -100,7 +100,7 @@ SqlStatus AddMember(CatalogChange& change, const RoleDescriptor& role, Oid membe
               "role " + InQuotes(role.name) + " is a member of role " + InQuotes(member.name)};
     }
     // A concurrent GRANT that would close a cycle changes one of these roles.
-    SQL_RETURN_IF_ERROR(change.RelyOnRole(above));
+    SQL_RETURN_IF_ERROR(change.Stored(change.ddl().KeepRoleUnchanged(above)));
   }
   const auto found = std::ranges::find(member.member_of, role.oid, &catalog::RoleMembership::role);
   if (found == member.member_of.end()) {
@@ -209,12 +209,12 @@ SqlStatus DropRole(CatalogChange& change, const RoleDescriptor& role) {
       SQL_RETURN_IF_ERROR(change.Stored(change.ddl().Put(&member)));
     }
   }
-  return change.Stored(change.ddl().Remove(role));
+  return change.Stored(change.ddl().Remove(&role));
 }
 
 }  // namespace
 
-// Each statement relies on the current role: one that is demoted meanwhile does not commit.
+// Each statement relies on the current role, which may be demoted meanwhile.
 
 SqlStatus CreateRole(CatalogChange& change, const parser::RoleStmt& stmt) {
   const Oid self = change.access().role();
@@ -243,7 +243,11 @@ SqlStatus AlterRole(CatalogChange& change, const parser::RoleStmt& stmt) {
   SQL_RETURN_IF_ERROR(CheckMayAlterRole(change, stmt, *old));
   RoleDescriptor role = *old;
   SQL_RETURN_IF_ERROR(ApplyAttributes(change, stmt, &role));
-  if (role != *old) SQL_RETURN_IF_ERROR(change.Stored(change.ddl().Put(&role)));
+  if (role != *old) {
+    SQL_RETURN_IF_ERROR(change.Stored(change.ddl().Put(&role)));
+  } else if (stmt.members.empty()) {
+    SQL_RETURN_IF_ERROR(change.Stored(change.ddl().LockToChange(&role)));
+  }
   return ChangeMembers(change, role, stmt.members, !stmt.drop_members, false, self);
 }
 
