@@ -157,7 +157,7 @@ SqlResult<Relation> Context::LockRelation(const parser::RelationName& name, Lock
   if (relation.sequence != nullptr) {
     SQL_RETURN_IF_ERROR(Translate(store_.locks().LockRelation(relation.sequence->id, mode)));
   } else {
-    SQL_RETURN_IF_ERROR(mode == lock_mode_ ? Lock(*relation.table) : Lock(*relation.table, mode));
+    SQL_RETURN_IF_ERROR(Lock(*relation.table, mode));
   }
   return relation;
 }
@@ -186,7 +186,6 @@ SqlStatus Context::RequireOwner(const Relation& relation) const {
 }
 
 SqlStatus Context::Lock(const TableDescriptor& table) {
-  if (discards_data_ && txn()->waits()) txn()->CertifyReadsOf(table.id);
   return Lock(table, lock_mode_);
 }
 

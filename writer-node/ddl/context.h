@@ -128,8 +128,6 @@ class Context {
   // Sets the mode in which the statement locks what it changes. It is ACCESS EXCLUSIVE at first.
   void set_lock_mode(LockKind mode) { lock_mode_ = mode; }
   LockKind lock_mode() const { return lock_mode_; }
-  // Makes locks in that mode certify what the transaction has read of the table before.
-  void set_discards_data(bool discards) { discards_data_ = discards; }
   // Locks a relation in that mode or in the one given, if the transaction waits for locks. Fails
   // with kStaleStatement if the catalog changed meanwhile: the statement must then run again.
   SqlStatus Lock(const TableDescriptor& table);
@@ -173,7 +171,6 @@ class Context {
   std::optional<SchemaDescriptor> entered_;
   bool certifies_scans_ = true;
   LockKind lock_mode_ = LockKind::kAccessExclusive;
-  bool discards_data_ = false;
 };
 
 // Makes the statement lock tables in another mode for as long as it lives.

@@ -136,7 +136,6 @@ std::string CommandTag(const Statement& statement) {
 
 SqlStatus Execute(Host& host, const Statement& statement, std::string_view text, std::string* tag) {
   Context c(host, text);
-  c.set_discards_data(DiscardsData(statement));
   SQL_RETURN_IF_ERROR(c.Refresh());
   SQL_RETURN_IF_ERROR(Dispatch(c, statement, tag));
   if (RunsInSteps(statement)) ReleaseLocksForSteps(c);

@@ -67,21 +67,4 @@ wire::LockKind LockModeOf(const parser::Statement& statement) {
   return lets_read ? LockKind::kShareRowExclusive : LockKind::kAccessExclusive;
 }
 
-bool DiscardsData(const parser::Statement& statement) {
-  using enum parser::StatementKind;
-  const parser::StatementKind kind = statement.kind;
-  if (kind == kAlterTable) {
-    const auto& commands = static_cast<const parser::AlterTableStmt&>(statement).commands;
-    return std::ranges::count(commands, parser::AlterAction::kDropColumn,
-                              &parser::AlterCommand::action) > 0;
-  }
-  if (kind == kDrop) {
-    return static_cast<const parser::DropStmt&>(statement).object != parser::ObjectKind::kIndex;
-  }
-  if (kind == kRename) {
-    return static_cast<const parser::RenameStmt&>(statement).object != parser::ObjectKind::kIndex;
-  }
-  return kind == kTruncate || kind == kSetSchema;
-}
-
 }  // namespace borealis::ddl

@@ -12,8 +12,4 @@ wire::LockKind LockModeOf(const parser::Statement& statement);
 // holds its lock.
 bool RunsInSteps(const parser::Statement& statement);
 
-// Returns whether the statement discards or displaces rows or values, which its transaction may
-// have copied before.
-bool DiscardsData(const parser::Statement& statement);
-
 }  // namespace borealis::ddl
