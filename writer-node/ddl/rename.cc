@@ -78,18 +78,13 @@ SqlStatus RenameSchema(Context& c, const std::string& from, const std::string& t
   // Transactions that use the tables go on: they know them by their ids.
   const ScopedLockMode mode(c, LockKind::kShareUpdateExclusive);
   Mover mover(c);
-  const auto move_all = [&](const auto& objects) -> SqlStatus {
-    for (const auto& [id, object] : objects) {
-      if (object->schema_oid != schema.oid) continue;
-      SQL_RETURN_IF_ERROR(mover.Move(*object, schema.oid, to, object->name));
+  const auto move = [&](const auto& object) -> SqlStatus {
+    if constexpr (requires { object.schema; }) {
+      if (object.schema_oid == schema.oid) return mover.Move(object, schema.oid, to, object.name);
     }
     return {};
   };
-  SQL_RETURN_IF_ERROR(move_all(c.catalog().tables()));
-  SQL_RETURN_IF_ERROR(move_all(c.catalog().sequences()));
-  SQL_RETURN_IF_ERROR(move_all(c.catalog().types()));
-  SQL_RETURN_IF_ERROR(move_all(c.catalog().collations()));
-  SQL_RETURN_IF_ERROR(move_all(c.catalog().routines()));
+  SQL_RETURN_IF_ERROR(catalog::KindsInDatabase::ForEachObject<SqlStatus>(c.catalog(), move));
   return mover.Finish();
 }
 
