@@ -170,12 +170,17 @@ Status Ddl::NameIsTaken(const ReservedName& name) {
   return AlreadyExists(std::string(name.noun) + " \"" + name.name + "\" already exists");
 }
 
+// An earlier holder may have taken the name and given it up again, which changes nothing but would
+// fail this transaction's access. So the snapshot moves past that holder in any case.
+Status Ddl::LockName(const ReservedName& name) {
+  RETURN_IF_ERROR(locks_.LockRow(name.key, LockKind::kShareUpdateExclusive));
+  ASSIGN_OR_RETURN(const bool free, txn_->LockName(name.key));
+  return free ? Status::Ok() : NameIsTaken(name);
+}
+
 Status Ddl::LockNames(AllKinds::ConstPointer object) {
   const auto names_of = []<typename T>(const T* o) { return KindOf<T>::Names(*o); };
-  for (const ReservedName& name : std::visit(names_of, object)) {
-    ASSIGN_OR_RETURN(const bool free, txn_->LockName(name.key));
-    if (!free) return NameIsTaken(name);
-  }
+  for (const ReservedName& name : std::visit(names_of, object)) RETURN_IF_ERROR(LockName(name));
   return Status::Ok();
 }
 
@@ -192,10 +197,7 @@ Status Ddl::MoveNames(const std::vector<ReservedName>& old, const std::vector<Re
     if (&*find(now, entry.key) != &entry) return NameIsTaken(entry);
     const auto before = find(old, entry.key);
     if (before != old.end() && before->value == entry.value) continue;
-    if (before == old.end()) {
-      ASSIGN_OR_RETURN(const bool free, txn_->LockName(entry.key));
-      if (!free) return NameIsTaken(entry);
-    }
+    if (before == old.end()) RETURN_IF_ERROR(LockName(entry));
     RETURN_IF_ERROR(txn_->Lock(entry.key, AccessKind::kUpdate).status());
     if (before == old.end()) {
       ASSIGN_OR_RETURN(const auto taken, txn_->Get(entry.key));

@@ -67,6 +67,7 @@ class Ddl {
   // Returns the transaction's catalog as seen from a database.
   Result<SnapshotPtr> View(Oid database);
   Status MoveNames(const std::vector<ReservedName>& old, const std::vector<ReservedName>& now);
+  Status LockName(const ReservedName& name);
   Status NameIsTaken(const ReservedName& name);
 
   template <typename T>

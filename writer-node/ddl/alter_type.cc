@@ -99,6 +99,7 @@ SqlStatus RecheckConstraints(Context& c, const TableDescriptor& table,
   for (const ConstraintDescriptor& constraint : table.constraints) {
     if (constraint.type == ConstraintType::kForeignKey) {
       if (std::ranges::count(constraint.columns, column.id) == 0) continue;
+      SQL_RETURN_IF_ERROR(LockReferenced(c, constraint, LockKind::kAccessExclusive));
       SQL_RETURN_IF_ERROR(
           CheckForeignKeyTypes(table, constraint, *c.catalog().FindTable(constraint.ref_table)));
     } else if (ReadsColumn(constraint.check_sql, column.name)) {
@@ -113,6 +114,7 @@ SqlStatus RecheckConstraints(Context& c, const TableDescriptor& table,
   for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(table.id)) {
     const ConstraintDescriptor& key = inbound.child->constraints[inbound.constraint];
     if (std::ranges::count(key.ref_columns, column.id) == 0) continue;
+    SQL_RETURN_IF_ERROR(c.Lock(*inbound.child));
     SQL_RETURN_IF_ERROR(CheckForeignKeyTypes(*inbound.child, key, table));
     if (rewritten && key.validated) SQL_RETURN_IF_ERROR(ValidateConstraint(c, *inbound.child, key));
   }

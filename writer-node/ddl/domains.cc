@@ -56,8 +56,8 @@ class DomainEditor {
       return SetDefault(command.expr.get());
     }
     if (action == AlterAction::kSetNotNull || action == AlterAction::kDropNotNull) {
-      domain_.not_null = action == AlterAction::kSetNotNull;
-      return domain_.not_null ? ValidateColumns(nullptr) : SqlStatus();
+      const bool was = std::exchange(domain_.not_null, action == AlterAction::kSetNotNull);
+      return domain_.not_null && !was ? ValidateColumns(nullptr) : SqlStatus();
     }
     if (action == AlterAction::kAddConstraint) {
       SQL_RETURN_IF_ERROR(AddDomainCheck(command.constraint));

@@ -280,7 +280,9 @@ SqlStatus MoveIndexes(Context& c, TableDescriptor* table, const std::map<IndexId
   FollowIndexes(moved, table->id, table);
   for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(table->id)) {
     if (inbound.child->id == table->id) continue;
-    SQL_ASSIGN_OR_RETURN(TableDescriptor child, c.Edit(inbound.child->id));
+    // Only the child's writers use its foreign keys.
+    const ScopedLockMode mode(c, LockKind::kShareRowExclusive);
+    TableDescriptor child = *c.catalog().FindTable(inbound.child->id);
     if (FollowIndexes(moved, table->id, &child)) SQL_RETURN_IF_ERROR(c.Put(&child));
   }
   return {};

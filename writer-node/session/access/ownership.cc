@@ -77,7 +77,8 @@ SqlStatus ChangeOwner(CatalogChange& change, CatalogObject& object, Oid owner) {
   // The owner decides which policies apply to a table's users, and what a view may read.
   if (const auto* table = object.As<catalog::TableDescriptor>()) {
     SQL_RETURN_IF_ERROR(change.Stored(
-        change.ddl().locks().LockRelation(table->id, wire::LockKind::kAccessExclusive)));
+        change.ddl().locks().LockRelation(table->id, wire::LockKind::kAccessExclusive,
+                                          table->has_storage() ? table->primary.id : IndexId())));
   }
   for (catalog::Acl* acl : object.acls()) catalog::ChangeAclOwner(acl, object.owner(), owner);
   object.owner() = owner;
