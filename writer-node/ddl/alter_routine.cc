@@ -44,6 +44,8 @@ bool RenameCalls(const catalog::SnapshotPtr& before, const RoutineDescriptor& no
 
 SqlStatus RenameAllCalls(Context& c, const catalog::SnapshotPtr& before,
                          const RoutineDescriptor& now) {
+  // The expressions keep their meaning, so the tables' writers need not know.
+  const ScopedLockMode mode(c, LockKind::kShareUpdateExclusive);
   for (const auto& [id, table] : before->tables()) {
     TableDescriptor copy = *table;
     bool changed = false;
