@@ -40,14 +40,16 @@ SqlStatus CheckNotReadByOthers(const Context& c, const TableDescriptor& table,
 // Returns the expression that computes the new value from the old row.
 SqlResult<sql::ExprPtr> BindConversion(Context& c, const TableDescriptor& old,
                                        const parser::AlterCommand& command, const sql::Type& type) {
-  const RowExprTarget target{RowExprUse::kUsing, &old, command.name, type};
+  constexpr std::string_view kDatatypeMismatch = "42804";
   const std::string column = sql::QuoteIdentifier(command.name);
-  auto bound = command.expr != nullptr ? binder::BindRowExpr(*command.expr, target, c.options())
-                                       : BindStored(c, column, target);
-  if (bound.ok() ||
-      !bound.status().message().starts_with("column " + Quoted(command.name) + " is of")) {
-    return bound;
-  }
+  const auto bind_as = [&](const sql::Type& result) {
+    const RowExprTarget target{RowExprUse::kUsing, &old, command.name, result};
+    return command.expr != nullptr ? binder::BindRowExpr(*command.expr, target, c.options())
+                                   : BindStored(c, column, target);
+  };
+  auto bound = bind_as(type);
+  // Any value can be assigned to text, so if that fails too, the fault is within the expression.
+  if (bound.sqlstate() != kDatatypeMismatch || !bind_as({sql::oid::kText, -1}).ok()) return bound;
   const std::string failure = "column " + Quoted(command.name) +
                               " cannot be cast automatically to type " + sql::TypeName(type);
   if (command.expr != nullptr) {
@@ -97,6 +99,7 @@ SqlStatus RecheckConstraints(Context& c, const TableDescriptor& table,
   for (const ConstraintDescriptor& constraint : table.constraints) {
     if (constraint.type == ConstraintType::kForeignKey) {
       if (std::ranges::count(constraint.columns, column.id) == 0) continue;
+      SQL_RETURN_IF_ERROR(LockReferenced(c, constraint, LockKind::kAccessExclusive));
       SQL_RETURN_IF_ERROR(
           CheckForeignKeyTypes(table, constraint, *c.catalog().FindTable(constraint.ref_table)));
     } else if (ReadsColumn(constraint.check_sql, column.name)) {
@@ -111,6 +114,7 @@ SqlStatus RecheckConstraints(Context& c, const TableDescriptor& table,
   for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(table.id)) {
     const ConstraintDescriptor& key = inbound.child->constraints[inbound.constraint];
     if (std::ranges::count(key.ref_columns, column.id) == 0) continue;
+    SQL_RETURN_IF_ERROR(c.Lock(*inbound.child));
     SQL_RETURN_IF_ERROR(CheckForeignKeyTypes(*inbound.child, key, table));
     if (rewritten && key.validated) SQL_RETURN_IF_ERROR(ValidateConstraint(c, *inbound.child, key));
   }
