@@ -9,6 +9,7 @@
 #include <mutex>
 
 #include "common/base/check.h"
+#include "common/env/crash.h"
 #include "common/env/fiber_stack.h"
 #include "common/env/loop_lock.h"
 #include "common/env/time_slice.h"
@@ -59,6 +60,7 @@ class Fiber : public std::enable_shared_from_this<Fiber> {
   SwitchContext own_side;
   SwitchContext loop_side;
   FiberEvent ended;
+  CrashNote crash_note;
   FiberEvent::Waiter* cancellable_wait = nullptr;  // set while it blocks and may be cancelled
   int shields = 0;
   bool cancelled = false;
@@ -81,6 +83,10 @@ Fiber& Current() {
 
 }  // namespace
 
+CrashNote* CurrentCrashNote() {
+  return current_fiber != nullptr ? &current_fiber->crash_note : nullptr;
+}
+
 void FiberEvent::Waiter::Wake(WakeReason why) {
   BOREALIS_CHECK(reason == WakeReason::kNone);
   reason = why;
@@ -98,6 +104,7 @@ void Fiber::Resume() {
   loop_side.SwitchTo(own_side, /*final=*/false);
   current_fiber = nullptr;
   if (!done) return;
+  crash_note.Release();
   own_side.Destroy();
   ReturnFiberStack(stack);
   std::shared_ptr<Fiber> last = std::move(keep_alive);

@@ -3,6 +3,7 @@
 #include <pthread.h>
 
 #include "common/base/check.h"
+#include "common/env/crash.h"
 
 namespace borealis::env {
 
@@ -13,6 +14,7 @@ void SetThreadName(const std::string& name) {
 Thread::Thread(std::string name, Task body)
     : thread_([name = std::move(name), body = std::move(body)]() mutable noexcept {
         SetThreadName(name);
+        const SignalStack signal_stack;
         body();
       }) {}
 

@@ -11,6 +11,7 @@
 #include <mutex>
 
 #include "common/base/version.h"
+#include "common/env/crash.h"
 #include "common/env/direct_file.h"
 #include "common/env/memory.h"
 #include "common/env/process.h"
@@ -311,6 +312,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
 int main(int argc, char** argv) {
   using namespace borealis;
   env::PrepareProcess();
+  env::LogCrashes("storage");
   pushdown::PrepareProcess();
   const storage_main::Flags flags = storage_main::ParseFlagsOrExit(argc, argv);
   const env::HeapTrimmer heap_trimmer;

@@ -7,6 +7,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "common/env/crash.h"
 #include "common/env/loop_group.h"
 #include "common/env/process.h"
 #include "common/env/thread.h"
@@ -15,6 +16,7 @@
 #include "common/obs/process_metrics.h"
 #include "common/rpc/admin_server.h"
 #include "writer-node/main/writer.h"
+#include "writer-node/session/redact_statement.h"
 
 namespace borealis::writer_main {
 namespace {
@@ -141,6 +143,7 @@ Status Run(const Flags& flags, obs::LogSink& sink) {
 int main(int argc, char** argv) {
   using namespace borealis;
   env::PrepareProcess();
+  env::LogCrashes("writer", session::RedactStatement);
   const writer_main::Flags flags = writer_main::ParseFlagsOrExit(argc, argv);
   obs::LogSink sink;
   sink.SetLevel(*obs::ParseLevel(flags.log_level));

@@ -6,6 +6,7 @@
 
 #include "common/base/checksum.h"
 #include "common/sql/io.h"
+#include "writer-node/session/redact_statement.h"
 #include "writer-node/session/statement_statistics.h"
 
 namespace borealis::session {
@@ -96,6 +97,23 @@ Lexeme Lex(std::string_view text, char previous) {
 }
 
 }  // namespace
+
+size_t RedactStatement(std::string_view text, std::span<char> out) {
+  size_t size = 0;
+  for (char previous = ' '; !text.empty();) {
+    const Lexeme lexeme = Lex(text, previous);
+    std::string_view part = text.substr(0, lexeme.length);
+    text.remove_prefix(part.size());
+    if (lexeme.kind != Lexeme::Kind::kBlank) {
+      previous = part.back();
+      if (lexeme.kind == Lexeme::Kind::kConstant) part = "?";
+    } else if (part != ";") {
+      part = size > 0 && out[size - 1] != ' ' ? " " : "";
+    }
+    size += part.copy(out.data() + size, out.size() - size);
+  }
+  return size;
+}
 
 NormalizedQuery NormalizeQuery(std::string_view text, bool keep_constants) {
   using enum Lexeme::Kind;

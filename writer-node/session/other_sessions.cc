@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "common/env/crash.h"
 #include "common/env/loop_lock.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/cluster_view.h"
@@ -100,6 +101,7 @@ void Session::NoteQuery(std::string_view text) {
   constexpr size_t kBytesShown = 1023;  // track_activity_query_size less its end mark
   last_query_.assign(sql::ClipUtf8(text, kBytesShown));
   last_query_id_.reset();
+  env::CurrentCrashNote()->Set(last_query_);
 }
 
 catalog::ActivityRow Session::Activity() {

@@ -1,5 +1,6 @@
 #include "writer-node/session/session.h"
 
+#include "common/env/crash.h"
 #include "common/env/loop_lock.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/client_text.h"
@@ -91,6 +92,7 @@ void Session::Run() {
 
 void Session::Serve() {
   while (!closed_) {
+    env::CurrentCrashNote()->SetIdle();
     if (!BeforeRead()) return;
     waiting_ = true;
     Result<pgwire::Message> message = connection_.ReadMessage();
