@@ -1,7 +1,5 @@
 // Functions that report on the session, its transaction and its sequences. Those that read the
 // catalog are under system/.
-#include <cmath>
-
 #include "common/sql/functions_internal.h"
 #include "common/sql/text/encoding.h"
 
@@ -16,10 +14,6 @@ SqlStatus PutText(std::string_view v, Datum* out) {
 }
 SqlStatus PutOptional(const std::optional<std::string>& v, Datum* out) {
   *out = v ? Datum::String(*v) : Datum();
-  return {};
-}
-SqlStatus PutVoid(Datum* out) {
-  *out = Datum::String("");
   return {};
 }
 uint32_t OidOf(const Datum& d) {
@@ -127,13 +121,6 @@ void AddIdentity(RegistryBuilder* b) {
          return PutText(v, out);
        })
       .strict = false;
-  b->Volatile(
-      "pg_sleep", {kFloat8}, kVoid, SQL_BODY {
-        SQL_SESSION_OR_RETURN(session);
-        const double seconds = a[0].double_value();
-        if (seconds > 0 && std::isfinite(seconds)) SQL_RETURN_IF_ERROR(session->Sleep(seconds));
-        return PutVoid(out);
-      });
 }
 
 void AddTransactions(RegistryBuilder* b) {
