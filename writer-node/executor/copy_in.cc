@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "writer-node/executor/before_images.h"
+#include "writer-node/executor/binary_text.h"
 #include "writer-node/executor/copy.h"
 #include "writer-node/executor/copy_parse.h"
 #include "writer-node/executor/dml.h"
@@ -99,13 +100,15 @@ class CopyInImpl final : public CopyIn {
   SqlStatus AddRow(const CopyFields& fields) {
     SQL_RETURN_IF_ERROR(state_.CheckCancel());
     const bool binary = options_.format == binder::CopyFileFormat::kBinary;
+    const sql::Encoding& encoding =
+        options_.encoding == nullptr ? sql::Utf8Encoding() : *options_.encoding;
     if (row_count_ == rows_.size()) rows_.emplace_back(types_.size());
     Row& row = rows_[row_count_];
     for (size_t i = 0; i < row.size(); i++) {
       const std::string& column = options_.columns[i];
       if (i == fields.size()) return {"22P04", "missing data for column \"" + column + "\""};
       if (!fields[i].has_value()) continue;
-      auto value = binary ? sql::BinaryInput(types_[i], *fields[i], io_)
+      auto value = binary ? ReadBinaryValue(encoding, types_[i], *fields[i], io_)
                           : sql::TextInput(types_[i], *fields[i], io_);
       if (!value.ok()) {
         AddContext(parser_.line(),

@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "writer-node/executor/binary_text.h"
 #include "writer-node/executor/copy.h"
 #include "writer-node/executor/copy_parse.h"
 
@@ -79,6 +80,8 @@ sql::SqlResult<Bytes> CopyOut::EncodeTuple(const sql::Row& row) {
   Bytes out = std::exchange(unsent_header_, {});
   PutU8(&out, static_cast<uint8_t>(columns_.size() >> 8));
   PutU8(&out, static_cast<uint8_t>(columns_.size()));
+  const sql::Encoding& encoding =
+      options_.encoding == nullptr ? sql::Utf8Encoding() : *options_.encoding;
   Bytes value;
   for (size_t i = 0; i < columns_.size(); i++) {
     if (row[i].is_null()) {
@@ -86,7 +89,7 @@ sql::SqlResult<Bytes> CopyOut::EncodeTuple(const sql::Row& row) {
       continue;
     }
     value.clear();
-    SQL_RETURN_IF_ERROR(sql::BinaryOutput(columns_[i].type, row[i], &value, io_));
+    SQL_RETURN_IF_ERROR(AppendBinaryValue(encoding, columns_[i].type, row[i], io_, &value));
     PutU32BE(&out, static_cast<uint32_t>(value.size()));
     out += value;
   }

@@ -2,29 +2,9 @@
 
 #include <algorithm>
 
+#include "writer-node/executor/binary_text.h"
+
 namespace borealis::session {
-namespace {
-
-// Returns whether the type's binary format is text, apart from a leading version byte.
-bool IsSentAsText(const sql::Type& type) {
-  const sql::Type& base = sql::BaseType(type);
-  const sql::TypeInfo* info = sql::FindType(base);
-  if (info == nullptr) return false;
-  return info->category == sql::TypeCategory::kString ||
-         info->category == sql::TypeCategory::kEnum || base.oid == sql::oid::kUnknown ||
-         base.oid == sql::oid::kJson || base.oid == sql::oid::kJsonb ||
-         base.oid == sql::oid::kJsonpath;
-}
-
-// Text inside an array or a record has a length before it, which a conversion would make wrong.
-sql::SqlStatus RefuseNestedText(const sql::Encoding& encoding, const sql::Type& type) {
-  const sql::Type element = sql::IsArrayType(type) ? sql::ElementType(type) : type;
-  if (!sql::IsRecordType(element) && !IsSentAsText(element)) return {};
-  return sql::FeatureNotSupported("the binary format of " + sql::TypeName(type) +
-                                  " with client_encoding " + std::string(encoding.name));
-}
-
-}  // namespace
 
 sql::SqlResult<std::string_view> FromClient(const sql::Encoding& encoding, std::string_view bytes,
                                             std::string* buffer) {
@@ -60,28 +40,22 @@ pgwire::ErrorFields ToClient(const sql::Encoding& encoding, pgwire::ErrorFields 
 sql::SqlResult<sql::Datum> ReadClientValue(const sql::Encoding& encoding, const sql::Type& type,
                                            pgwire::Format format, std::string_view bytes,
                                            const sql::IoContext& io) {
-  const bool text = format == pgwire::Format::kText;
+  if (format == pgwire::Format::kBinary)
+    return executor::ReadBinaryValue(encoding, type, bytes, io);
   std::string buffer;
-  if (text || (sql::NeedsConversion(encoding) && IsSentAsText(type))) {
-    SQL_ASSIGN_OR_RETURN(bytes, FromClient(encoding, bytes, &buffer));
-  } else if (sql::NeedsConversion(encoding)) {
-    SQL_RETURN_IF_ERROR(RefuseNestedText(encoding, type));
-  }
-  return text ? sql::TextInput(type, bytes, io) : sql::BinaryInput(type, bytes, io);
+  SQL_ASSIGN_OR_RETURN(bytes, FromClient(encoding, bytes, &buffer));
+  return sql::TextInput(type, bytes, io);
 }
 
 sql::SqlStatus AppendClientValue(const sql::Encoding& encoding, const sql::Type& type,
                                  pgwire::Format format, const sql::Datum& value,
                                  const sql::IoContext& io, std::string* out) {
-  const size_t start = out->size();
-  if (format == pgwire::Format::kText) {
-    sql::TextOutput(type, value, out, io);
-  } else {
-    SQL_RETURN_IF_ERROR(sql::BinaryOutput(type, value, out, io));
+  if (format == pgwire::Format::kBinary) {
+    return executor::AppendBinaryValue(encoding, type, value, io, out);
   }
+  const size_t start = out->size();
+  sql::TextOutput(type, value, out, io);
   if (!sql::NeedsConversion(encoding)) return {};
-  if (format == pgwire::Format::kBinary && !IsSentAsText(type))
-    return RefuseNestedText(encoding, type);
   const std::string text = out->substr(start);
   out->resize(start);
   return sql::ConvertFromUtf8(encoding, text, out);

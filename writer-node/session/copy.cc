@@ -116,7 +116,11 @@ sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query
     SQL_RETURN_IF_ERROR(RecordCatalogRead());
     return bound.status();
   }
-  if (bound->options.encoding == nullptr) bound->options.encoding = &settings_.client_encoding();
+  // As in PostgreSQL, the binary format ignores the option ENCODING.
+  if (bound->options.encoding == nullptr ||
+      bound->options.format == binder::CopyFileFormat::kBinary) {
+    bound->options.encoding = &settings_.client_encoding();
+  }
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound->statement)));
   SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *catalog));
   SQL_RETURN_IF_ERROR(CheckReadOnly(*plan));
