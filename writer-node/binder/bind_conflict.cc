@@ -4,6 +4,7 @@
 #include "common/sql/collation.h"
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_modify.h"
+#include "writer-node/binder/guard.h"
 #include "writer-node/binder/implication.h"
 #include "writer-node/binder/table_rules.h"
 #include "writer-node/binder/view_target.h"
@@ -128,6 +129,63 @@ IndexId NamedArbiter(Binder& binder, const BoundModify& insert, const std::strin
   return constraint->index;
 }
 
+void CheckArbiters(const catalog::TableDescriptor& table, const std::vector<IndexId>& arbiters,
+                   bool update) {
+  for (const IndexId index : arbiters) {
+    if (update && table.FindIndex(index)->is_exclusion()) {
+      Fail("42809", "ON CONFLICT DO UPDATE not supported with exclusion constraints");
+    }
+    if (!table.FindIndex(index)->deferrable) continue;
+    Fail("55000",
+         "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as "
+         "arbiters");
+  }
+}
+
+bool HasParameters(const ConflictTarget& target) {
+  bool found = false;
+  const auto look = [&found](const sql::Expr& e) {
+    found |= e.kind == sql::ExprKind::kParam;
+    return !found;
+  };
+  for (const ConflictTarget::Key& key : target.keys) sql::Visit(*key.expr, look);
+  if (target.predicate != nullptr) sql::Visit(*target.predicate, look);
+  return found;
+}
+
+ConflictTarget WithValues(const ConflictTarget& target, const std::vector<sql::Datum>& params) {
+  const auto with_values = [&params](const sql::Expr& expr) {
+    ExprPtr copy = sql::Clone(expr);
+    sql::Rewrite(&copy, [&params](ExprPtr* e) {
+      if ((*e)->kind != sql::ExprKind::kParam || (*e)->slot >= params.size()) return;
+      *e = sql::MakeConst((*e)->type, params[(*e)->slot]);
+    });
+    sql::FoldConstants(&copy);
+    return copy;
+  };
+  ConflictTarget out;
+  for (const ConflictTarget::Key& key : target.keys) {
+    out.keys.push_back({with_values(*key.expr), key.collation, key.opclass});
+  }
+  if (target.predicate != nullptr) out.predicate = with_values(*target.predicate);
+  return out;
+}
+
+// PostgreSQL infers the indexes when it plans for the parameters' values. A plan here serves all
+// values, and different ones may select different partial indexes.
+ArbiterInference InferAtExecution(const RuleSetPtr& rules, TableId table, ConflictTarget target,
+                                  bool update) {
+  // A std::function has to be copyable.
+  const auto shared = std::make_shared<const ConflictTarget>(std::move(target));
+  return [rules, table, shared, update](const std::vector<sql::Datum>& params) {
+    return Guard<std::vector<IndexId>>({}, [&] {
+      std::vector<IndexId> arbiters = InferArbiters(rules->at(table), WithValues(*shared, params));
+      CheckArbiters(*rules->at(table).table, arbiters, update);
+      return arbiters;
+    });
+  };
+}
+
 }  // namespace
 
 void BindConflictClause(Binder& binder, const parser::OnConflict& conflict, Scope* outer,
@@ -151,18 +209,14 @@ void BindConflictClause(Binder& binder, const parser::OnConflict& conflict, Scop
       out->conflict_where = binder.BindPredicate(*conflict.where, &scope, Clause::kWhere);
     }
   }
+  if (HasParameters(target)) {
+    out->infer_arbiters = InferAtExecution(out->rules, out->table->id, std::move(target), update);
+    return;
+  }
   out->arbiters = conflict.constraint.empty()
                       ? InferArbiters(out->rules->at(out->table->id), target)
                       : std::vector{NamedArbiter(binder, *out, conflict.constraint)};
-  for (const IndexId index : out->arbiters) {
-    if (update && out->table->FindIndex(index)->is_exclusion()) {
-      Fail("42809", "ON CONFLICT DO UPDATE not supported with exclusion constraints");
-    }
-    if (!out->table->FindIndex(index)->deferrable) continue;
-    Fail("55000",
-         "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as "
-         "arbiters");
-  }
+  CheckArbiters(*out->table, out->arbiters, update);
 }
 
 }  // namespace borealis::binder

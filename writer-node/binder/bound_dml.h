@@ -42,6 +42,10 @@ struct PolicyCheck {
   ExprPtr condition;
 };
 
+// Returns the arbiters of an ON CONFLICT whose target has parameters, for their values. 42P10.
+using ArbiterInference =
+    std::function<sql::SqlResult<std::vector<IndexId>>(const std::vector<sql::Datum>& params)>;
+
 // INSERT, UPDATE, DELETE or MERGE, as a statement or as an item of WITH.
 struct BoundModify {
   ModifyKind kind = ModifyKind::kInsert;
@@ -68,6 +72,7 @@ struct BoundModify {
 
   ConflictAction on_conflict = ConflictAction::kError;
   std::vector<IndexId> arbiters;
+  ArbiterInference infer_arbiters;            // if set, it takes the place of `arbiters`
   bool any_arbiter = false;                   // ON CONFLICT has no target
   std::vector<BoundColumn> excluded_columns;  // the proposed row
   BoundAssignments conflict_set;              // over old_columns and excluded_columns

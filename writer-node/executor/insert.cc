@@ -63,6 +63,9 @@ class InsertOp final : public DmlOp, public RowInserter {
   }
 
   SqlStatus Run(const Spool& inputs) override {
+    if (insert_.infer_arbiters) {
+      SQL_ASSIGN_OR_RETURN(inferred_, insert_.infer_arbiters(state_->params));
+    }
     if (node_.reads_between_writes && state_->before_images == nullptr)
       StatementChanges::Of(state_).HoldBackWrites();
     const bool resolves = insert_.on_conflict != planner::ConflictAction::kError;
@@ -99,7 +102,7 @@ class InsertOp final : public DmlOp, public RowInserter {
       at = above->table->id;
       index = above->table->FindIndex(above->index);
     }
-    return std::ranges::count(insert_.arbiters, index->id) > 0;
+    return std::ranges::count(insert_.infer_arbiters ? inferred_ : insert_.arbiters, index->id) > 0;
   }
 
   // Each row must see those before it, so they are written one by one, but their keys are fetched
@@ -255,6 +258,7 @@ class InsertOp final : public DmlOp, public RowInserter {
   std::unordered_map<Bytes, std::optional<Bytes>> fetched_;
   // Of the rows that ON CONFLICT inserted or updated: DO UPDATE may not change one again.
   KeySet written_keys_;
+  std::vector<IndexId> inferred_;  // the arbiters for this execution's parameters
 };
 
 }  // namespace

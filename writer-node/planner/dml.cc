@@ -72,6 +72,7 @@ std::unique_ptr<DmlNode> MakeInsert(Planner& planner, const binder::BoundModify&
   node->filter = LowerIfAny(planner, insert.where, IdsOf(insert.new_columns));
   node->on_conflict = static_cast<ConflictAction>(insert.on_conflict);
   node->arbiters = insert.arbiters;
+  node->infer_arbiters = insert.infer_arbiters;
   node->any_arbiter = insert.any_arbiter;
   std::vector<int> both = JoinedIds(IdsOf(insert.old_columns), IdsOf(insert.excluded_columns));
   both.push_back(insert.table_oid);

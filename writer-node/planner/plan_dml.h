@@ -53,7 +53,8 @@ struct Insert final : DmlNode {
   ExprPtr filter;   // COPY's WHERE, over the new row; may be null
   ConflictAction on_conflict = ConflictAction::kError;
   std::vector<IndexId> arbiters;  // the unique indexes whose conflicts ON CONFLICT handles
-  bool any_arbiter = false;       // those of a partition's own indexes count too
+  binder::ArbiterInference infer_arbiters;  // if set, it takes the place of `arbiters`
+  bool any_arbiter = false;                 // those of a partition's own indexes count too
   // kUpdate: over the existing row followed by the proposed one and tableoid.
   Assignments conflict_set;
   ExprPtr conflict_where;  // may be null
