@@ -258,14 +258,13 @@ bool TableWriter::Step::TakesKey() const {
          });
 }
 
-std::unique_ptr<PublishedChanges> TableWriter::StartPublishing(bool may_pass_keys) const {
+std::unique_ptr<PublishedChanges> TableWriter::StartPublishing(bool may_pass_keys) {
   if (rules_.feed == nullptr) return nullptr;
-  return std::make_unique<PublishedChanges>(state_, *rules_.feed, may_pass_keys);
+  return std::make_unique<PublishedChanges>(state_, this, *rules_.feed, may_pass_keys);
 }
 
-SqlStatus TableWriter::NoteKeys(const RowChange& change, const Step& step,
-                                PublishedChanges* published) {
-  std::vector<ByteView> given_up, taken;
+PassedKeys TableWriter::KeysOf(const Step& step) {
+  std::vector<Bytes> given_up, taken;
   if (step.old_key != step.new_key) {
     if (!step.old_key.empty()) given_up.push_back(step.old_key);
     if (!step.new_key.empty()) taken.push_back(step.new_key);
@@ -275,7 +274,7 @@ SqlStatus TableWriter::NoteKeys(const RowChange& change, const Step& step,
     if (entry.before && entry.before->exclusive) given_up.push_back(entry.before->key);
     if (entry.after && entry.after->exclusive) taken.push_back(entry.after->key);
   }
-  return published->NoteKeys(change, step.old_key, given_up, taken);
+  return {std::move(given_up), std::move(taken)};
 }
 
 SqlStatus TableWriter::Apply(std::span<const RowChange> changes, bool known_free) {
@@ -327,7 +326,7 @@ SqlResult<std::vector<TableWriter::Step>> TableWriter::PrepareAll(
     SQL_ASSIGN_OR_RETURN(Step step, Prepare(changes[current_]));
     if (remove_old_keys) SQL_RETURN_IF_ERROR(RemoveOldKeys(step));
     if (remove_old_keys && published != nullptr && published->tracks_keys()) {
-      SQL_RETURN_IF_ERROR(NoteKeys(changes[current_], step, published));
+      SQL_RETURN_IF_ERROR(published->NoteKeys(KeysOf(step)));
     }
     steps.push_back(std::move(step));
   }
@@ -348,7 +347,7 @@ SqlStatus TableWriter::WriteAll(std::span<const RowChange> changes, std::vector<
     SQL_RETURN_IF_ERROR(NoteReferences(changes[current_]));
     SQL_RETURN_IF_ERROR(NoteLostKeys(changes[current_]));
     if (published == nullptr) continue;
-    SQL_RETURN_IF_ERROR(published->Record(changes[current_], steps[current_].old_key));
+    SQL_RETURN_IF_ERROR(published->Record(changes[current_], KeysOf(steps[current_])));
   }
   return published != nullptr ? published->Flush() : SqlStatus();
 }

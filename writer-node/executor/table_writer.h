@@ -19,6 +19,7 @@
 namespace borealis::executor {
 
 class PublishedChanges;
+struct PassedKeys;
 
 // The key under which a unique index holds a row.
 struct UniqueKey {
@@ -81,8 +82,8 @@ class TableWriter {
                                           PublishedChanges* published);
   SqlStatus WriteAll(std::span<const RowChange> changes, std::vector<Step> steps, bool known_free,
                      PublishedChanges* published);
-  std::unique_ptr<PublishedChanges> StartPublishing(bool may_pass_keys) const;
-  static SqlStatus NoteKeys(const RowChange& change, const Step& step, PublishedChanges* published);
+  std::unique_ptr<PublishedChanges> StartPublishing(bool may_pass_keys);
+  static PassedKeys KeysOf(const Step& step);
   SqlStatus RemoveOldKeys(const Step& step);
   SqlStatus RequireFree(std::span<const RowChange> changes, const std::vector<Step>& steps);
   SqlStatus WriteNewKeys(const RowChange& change, Step* step);
