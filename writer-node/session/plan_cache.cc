@@ -55,6 +55,15 @@ bool TypesStand(const planner::Plan& plan, const catalog::CatalogSnapshot& catal
   });
 }
 
+const catalog::SchemaDescriptor* SchemaOfRelation(const catalog::CatalogSnapshot& catalog,
+                                                  catalog::Oid oid) {
+  if (const auto table = catalog.FindTableByOid(oid)) return catalog.FindSchema(table->schema);
+  if (const auto counter = catalog.FindSequenceByOid(oid))
+    return catalog.FindSchema(counter->schema);
+  const auto index = catalog.FindIndexByOid(oid);
+  return index ? catalog.FindSchema(index->table->schema) : nullptr;
+}
+
 }  // namespace
 
 namespace {
@@ -140,7 +149,14 @@ bool PlanStands(const planner::Plan& plan, const catalog::CatalogSnapshot& catal
     return table == made_for || (table != nullptr && *table == *made_for);
   };
   const auto same_name = [&](const planner::NameDependency& name) {
-    return binder::FindNamedObject(catalog, plan.search_path, name.type, name.text) == name.oid;
+    if (binder::FindNamedObject(catalog, plan.search_path, name.type, name.text) == name.oid)
+      return true;
+    // A temporary schema that the path does not name was searched first.
+    const catalog::SchemaDescriptor* schema = SchemaOfRelation(catalog, name.oid);
+    return schema != nullptr && schema->temporary_of &&
+           std::ranges::count(plan.search_path, schema->name) == 0 &&
+           binder::FindNamedObject(catalog, {schema->name, "pg_catalog"}, name.type, name.text) ==
+               name.oid;
   };
   if (plan.code.routines_digest != 0 && plan.code.routines_digest != catalog.routines_digest())
     return false;
