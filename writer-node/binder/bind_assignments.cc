@@ -93,7 +93,9 @@ void RowAssigner::Assign(const parser::TargetColumn& target, ExprPtr value, int 
 
 void RowAssigner::CheckWritable(const catalog::ColumnDescriptor& column) const {
   const bool generated = !column.generated_sql.empty();
-  if (!generated && (column.identity != 'a' || overriding_ == parser::Overriding::kSystem)) return;
+  const bool overrides =
+      overriding_ == parser::Overriding::kSystem || binder_.options_.restored_tables != nullptr;
+  if (!generated && (column.identity != 'a' || overrides)) return;
   const std::string name = "\"" + column.name + "\"";
   const std::string detail = "Column " + name +
                              (generated ? " is a generated column."

@@ -165,6 +165,21 @@ void BindActionValues(Binder& binder, ForeignKeyRule* rule) {
   }
 }
 
+// Makes the key only check. A child that is restored too gets its old rows by itself, and an action
+// would change them again. Any other child must neither be changed, nor be left with a key that
+// has passed to another parent where its action would have followed the first.
+void DisableActions(const std::vector<TableId>& restored, size_t position, ForeignKeyRule* rule) {
+  const auto child = std::make_shared<catalog::TableDescriptor>(*rule->child);
+  const bool is_restored = std::ranges::count(restored, child->id) > 0;
+  catalog::ConstraintDescriptor& key = child->constraints[position];
+  for (ForeignKeyAction* action : {&key.on_delete, &key.on_update}) {
+    if (*action == ForeignKeyAction::kNoAction) continue;
+    *action = is_restored ? ForeignKeyAction::kNoAction : ForeignKeyAction::kRestrict;
+  }
+  rule->child = child;
+  rule->constraint = &key;
+}
+
 // In the order of their creation, in which PostgreSQL fires their triggers.
 std::vector<ForeignKeyRule> BindInbound(Binder& binder, const catalog::TablePtr& table) {
   std::vector<ForeignKeyRule> out;
@@ -176,6 +191,9 @@ std::vector<ForeignKeyRule> BindInbound(Binder& binder, const catalog::TablePtr&
     NoteWithPartitions(binder, child);
     NoteWithPartitions(binder, parent);
     out.push_back({child, parent, &key, catalog::SameColumnsIn(*parent, key.ref_columns, *table)});
+    if (const std::vector<TableId>* restored = binder.options_.restored_tables) {
+      DisableActions(*restored, position, &out.back());
+    }
     BindActionValues(binder, &out.back());
   }
   std::sort(out.begin(), out.end(), [](const ForeignKeyRule& a, const ForeignKeyRule& b) {

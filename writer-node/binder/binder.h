@@ -40,6 +40,9 @@ struct BindOptions {
   bool inline_functions = false;
   // Adds the hidden outputs that WHERE CURRENT OF needs.
   bool of_cursor = false;
+  // The tables, with their partitions, whose old rows the statement puts back; null for any other
+  // statement. It may then update identity columns, and foreign keys check but take no action.
+  const std::vector<TableId>* restored_tables = nullptr;
   // Called for each expression. It may yield, and its error ends the binding. May be empty.
   std::function<sql::SqlStatus()> check_cancel = {};
 };
