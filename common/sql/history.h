@@ -8,6 +8,8 @@
 
 namespace borealis::sql {
 
+class TableCheckAccess;  // table_check.h
+
 // SessionContext::History() returns one. Versions are those of the cluster's commits.
 class HistoryAccess {
  public:
@@ -23,6 +25,8 @@ class HistoryAccess {
   // Gives the tables the rows that they had. Returns (table, deleted, updated, inserted) for each.
   virtual SqlResult<TableFunctionRowsPtr> Backtrack(std::span<const Datum> tables,
                                                     int64_t version) = 0;
+  // Returns what serves the other functions that read whole tables at one version.
+  virtual TableCheckAccess& Checks() = 0;
 };
 
 }  // namespace borealis::sql

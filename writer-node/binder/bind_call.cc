@@ -68,8 +68,8 @@ std::string Binder::FunctionName(const parser::FunctionCall& call) {
   if (call.name.size() == 1) return name;
   const std::string& schema = call.name[call.name.size() - 2];
   if (std::string own = "borealis." + name; schema == "borealis" && sql::FunctionExists(own)) {
-    // It runs a statement of its own, as a user's function may.
-    out_->code.runs |= name == "backtrack";
+    // These run a statement of their own, as a user's function may.
+    out_->code.runs |= name == "backtrack" || name == "check_table";
     return own;
   }
   if (schema == "pg_catalog" || (schema == "information_schema" && name.starts_with("_pg_")))

@@ -8,6 +8,7 @@
 #include "common/sql/ranges/range.h"
 #include "common/sql/routine_runner.h"
 #include "common/sql/session_context.h"
+#include "common/sql/table_check.h"
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_expr_internal.h"
@@ -257,7 +258,7 @@ void NoteCall(Binder& binder, const std::shared_ptr<const sql::Function>& functi
   CodeUse& code = binder.out_->code;
   const bool is_volatile = function->volatility == sql::Volatility::kVolatile;
   binder.volatile_calls_ += is_volatile ? 1 : 0;
-  code.runs |= function->body == CallUserFunction;
+  code.runs |= function->body == CallUserFunction || sql::IsIndexCheck(*function);
   if (std::ranges::count(code.routines, function) > 0) return;
   code.routines.push_back(function);
   if (is_volatile) code.volatile_routines.push_back(function->oid);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_family.h"
 #include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/guard.h"
@@ -235,6 +236,16 @@ sql::SqlResult<catalog::IndexExpressions> BindIndexExpressions(
     const auto shared = std::make_shared<const catalog::TableDescriptor>(table);
     binder.NoteTable(shared);
     return BindIndexExpressions(binder, shared, index);
+  });
+}
+
+sql::SqlResult<RuleSetPtr> BindRowRules(const catalog::TablePtr& table,
+                                        const BindOptions& options) {
+  return Guard<RuleSetPtr>(options, [&] {
+    Binder binder(options);
+    for (const catalog::ColumnDescriptor& column : table->columns)
+      PrepareType(binder, column.type());
+    return BindRules(binder, table, /*updates=*/false, /*deletes=*/false);
   });
 }
 

@@ -16,6 +16,9 @@ sql::SqlResult<catalog::IndexExpressions> BindIndexExpressions(
 catalog::IndexExpressions BindIndexExpressions(Binder& binder, const catalog::TablePtr& table,
                                                const catalog::IndexDescriptor& index);
 
+// Binds what each stored row of the table must obey, and the checks of its columns' domains.
+sql::SqlResult<RuleSetPtr> BindRowRules(const catalog::TablePtr& table, const BindOptions& options);
+
 // Binds the rules for a statement that inserts rows and may update or delete some, and makes the
 // statement depend on all tables involved. Throws BindFailure.
 RuleSetPtr BindRules(Binder& binder, const catalog::TablePtr& table, bool updates, bool deletes);

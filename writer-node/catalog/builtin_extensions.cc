@@ -8,6 +8,23 @@
 namespace borealis::catalog {
 namespace {
 
+// Their callers need no privilege on the table, so only a superuser may call them at first.
+constexpr std::string_view kAmcheckScript = R"sql(
+CREATE FUNCTION bt_index_check(index regclass) RETURNS void
+  STRICT LANGUAGE internal AS 'amcheck.bt_index_check';
+CREATE FUNCTION bt_index_check(index regclass, heapallindexed boolean) RETURNS void
+  STRICT LANGUAGE internal AS 'amcheck.bt_index_check';
+CREATE FUNCTION bt_index_parent_check(index regclass) RETURNS void
+  STRICT LANGUAGE internal AS 'amcheck.bt_index_parent_check';
+CREATE FUNCTION bt_index_parent_check(index regclass, heapallindexed boolean) RETURNS void
+  STRICT LANGUAGE internal AS 'amcheck.bt_index_parent_check';
+CREATE FUNCTION bt_index_parent_check(index regclass, heapallindexed boolean, rootdescend boolean)
+  RETURNS void STRICT LANGUAGE internal AS 'amcheck.bt_index_parent_check';
+REVOKE ALL ON FUNCTION bt_index_check(regclass), bt_index_check(regclass, boolean),
+  bt_index_parent_check(regclass), bt_index_parent_check(regclass, boolean),
+  bt_index_parent_check(regclass, boolean, boolean) FROM PUBLIC;
+)sql";
+
 BuiltinExtension Native(std::string_view name, std::string_view version, std::string_view comment) {
   return {name, version, comment, NativeExtensionScript(name)};
 }
@@ -16,6 +33,7 @@ BuiltinExtension Native(std::string_view name, std::string_view version, std::st
 
 std::span<const BuiltinExtension> BuiltinExtensions() {
   static const auto* const extensions = new std::vector<BuiltinExtension>{
+      {"amcheck", "1.3", "checks of indexes against their tables", kAmcheckScript, "", "postgres"},
       {"btree_gin", "1.3", "operator classes of scalar types for GIN"},
       {"btree_gist", "1.7", "operator classes of scalar types for GiST"},
       Native("citext", "1.6", "text that is compared without regard to case"),

@@ -5,6 +5,7 @@
 #include "common/env/loop_lock.h"
 #include "common/sql/io.h"
 #include "writer-node/parser/parser.h"
+#include "writer-node/session/check/check_session.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/plan_cache.h"
 
@@ -66,6 +67,10 @@ void HistorySession::FollowSetting(StatementContext& context) {
                                                       : Code::kInvalidArgument;
     return Status(code, "borealis.as_of: " + version.status().error().message);
   });
+}
+
+sql::TableCheckAccess& HistorySession::Checks() {
+  return context_.Hooks<CheckSession>();
 }
 
 std::chrono::milliseconds HistorySession::QuorumWait() const {

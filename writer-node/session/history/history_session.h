@@ -29,6 +29,7 @@ class HistorySession final : public sql::HistoryAccess, public TransactionHooks 
   // backtrack.cc
   sql::SqlResult<sql::TableFunctionRowsPtr> Backtrack(std::span<const sql::Datum> tables,
                                                       int64_t version) override;
+  sql::TableCheckAccess& Checks() override;
 
  private:
   // A read-only transaction in the past, beside the session's own.
