@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdlib>
 
+#include "common/env/crash.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/statement_statistics.h"
 
@@ -12,6 +13,7 @@ void QueryActivity::NoteQuery(std::string_view text) {
   constexpr size_t kBytesShown = 1023;  // track_activity_query_size less its end mark
   last_query_.assign(sql::ClipUtf8(text, kBytesShown));
   last_query_id_.reset();
+  env::CurrentCrashNote()->Set(last_query_);
 }
 
 void QueryActivity::CountStatement(Query& query, std::string_view literal_text, catalog::Oid role,

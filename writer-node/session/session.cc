@@ -2,6 +2,7 @@
 
 #include <tuple>
 
+#include "common/env/crash.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/code/code_session.h"
@@ -86,6 +87,7 @@ void Session::Run() {
 
 void Session::Serve() {
   while (!output_.closed()) {
+    env::CurrentCrashNote()->SetIdle();
     if (!BeforeRead()) return;
     waiting_ = true;
     Result<pgwire::Message> message = connection_.ReadMessage();
