@@ -1,0 +1,1 @@
+"""Tests features together and under concurrency. docs/design/schedules.md describes the method."""
