@@ -31,6 +31,7 @@ def arguments() -> argparse.Namespace:
     add("--seconds", type=float, default=float("inf"), help="start no schedule after this time")
     add("--shrink-seconds", type=float, default=60, help="time for shrinking all differences (default: 60)")
     add("--only", default="", metavar="PATTERN", help="shrink and print only the kinds that match")
+    add("--per-kind", type=int, default=1, metavar="N", help="scripts to print of each kind (default: 1)")
     add("--postgres-twice", action="store_true", help="compare PostgreSQL with itself, to check determinism")
     add("--print", action="store_true", help="print the schedules without playing them")
     return parser.parse_args()
@@ -51,7 +52,7 @@ def main() -> int:
             subject = stack.enter_context(servers.cluster(args.build_dir, members=1))
         tester = stack.enter_context(contextlib.closing(Tester(server, subject)))
         tester.run(schedules, args.seconds)
-        tester.report(args.shrink_seconds, args.only)
+        tester.report(args.shrink_seconds, args.only, args.per_kind)
     return 1 if tester.findings else 0
 
 

@@ -40,10 +40,12 @@ class Difference:
 
 
 def masked(answer: Answer) -> list[tuple[str, list[int]]]:
-    """Returns each row without its sequence values, and those values."""
-    texts = ["|".join(row) for row in answer.rows]
+    """Returns each row and notice without its sequence values, and those values."""
+    texts = ["|".join(row) for row in answer.rows] + list(answer.notices)
     rows = [(SEQUENCE_VALUE.sub("#", text), list(map(int, SEQUENCE_VALUE.findall(text)))) for text in texts]
-    return sorted(rows) if any(values for _, values in rows) else rows
+    # Rows without an order were sorted with their sequence values, which may differ.
+    count = len(answer.rows)
+    return sorted(rows[:count]) + rows[count:] if any(values for _, values in rows[:count]) else rows
 
 
 class Comparison:
@@ -57,7 +59,7 @@ class Comparison:
             return None if expected.outcome == actual.outcome else Symptom.OUTCOME
 
         def visible(answer: Answer) -> object:
-            return answer.outcome, answer.columns, answer.notices, [text for text, _ in masked(answer)]
+            return answer.outcome, answer.columns, [text for text, _ in masked(answer)]
 
         if visible(expected) != visible(actual):
             return Symptom.RESULT

@@ -79,7 +79,9 @@ OBJECTS = {
     "index": define("CREATE INDEX i ON t {(a)|(b, a)|((a + b))|(a) WHERE b > 10}"),
     "view": define("CREATE VIEW v AS SELECT id, a, b, ver FROM t{|| WHERE a + 0 < 8 WITH CHECK OPTION}", targets="v"),
     "materialized_view": define("CREATE MATERIALIZED VIEW m AS SELECT id, a FROM t", "CREATE UNIQUE INDEX ON m (id)"),
-    "stamp_function": define(trigger_function("stamp", "NEW.ver = nextval('seq'); RETURN NEW"), needs="sequence"),
+    "stamp_function": define(
+        trigger_function("stamp", "NEW.ver = nextval('seq'); RAISE NOTICE 'ran with %', NEW.ver; RETURN NEW"), needs="sequence"
+    ),
     "stamp": define(
         "CREATE TRIGGER stamp BEFORE {UPDATE|INSERT OR UPDATE} ON t FOR EACH ROW EXECUTE FUNCTION stamp()",
         needs="stamp_function",

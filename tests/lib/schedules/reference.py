@@ -85,8 +85,12 @@ def next_step(stage: Stage, remaining: list[Step], trace: Trace) -> Step | None:
 
 
 def closes_deadlock(event: Event) -> bool:
-    answer = event.answers.get(event.step)
-    return answer.outcome == "40P01" if answer else event.step in event.waits and has_cycle(event.waits)
+    if answer := event.answers.get(event.step):
+        return answer.outcome == "40P01"
+    types = {wait.lock_type for wait in event.waits.values()}
+    # In a mixed cycle Borealis ends a wait for a row or table, so this step would not be its victim.
+    mixed = event.step in event.waits and event.waits[event.step].lock_type == "advisory" and len(types) > 1
+    return event.step in event.waits and has_cycle(event.waits) and not mixed
 
 
 def record(stage: Stage, schedule: Schedule) -> Trace:

@@ -33,7 +33,12 @@ AWAITED_LOCKS = """SELECT pid, CASE WHEN locktype = 'relation' AND relation IN (
 
 
 class Hang(Exception):
-    """A statement neither ends nor waits for a lock."""
+    """A statement neither ends nor waits for a lock, or a deadlock is not resolved."""
+
+    def __init__(self, step: Step, waits: "dict[Step, Wait]") -> None:
+        seen = [f"{each.connection} for {wait.lock_type} of {'+'.join(sorted(wait.blockers))}" for each, wait in waits.items()]
+        super().__init__(f"waiting: {', '.join(seen) or 'nobody'}")
+        self.step = step
 
 
 @dataclasses.dataclass(frozen=True)
@@ -177,7 +182,8 @@ class Stage:
             if settled and (repeated or len(waits) == 1) and now - since >= self.confirm_seconds * doubtful:
                 return waits
             if now - began > (HIDDEN_WAIT_SECONDS if expected and not doubtful else PATIENCE_SECONDS):
-                raise Hang(", ".join(client.running.text() for client in running if client.running))
+                silent = [client.running for client in running if client.running not in waits]
+                raise Hang(silent[0] if silent else sent, self._with_lock_types(waits))
             pause = min(pause * 2, 0.05)
         return {}
 

@@ -29,8 +29,7 @@ class Tester:
         self.ours = Stage(subject.servers()) if isinstance(subject, Cluster) else Stage(subject, key_order=True)
         self.counts: collections.Counter[str] = collections.Counter()
         self.listed: collections.Counter[str] = collections.Counter()
-        self.findings: dict[str, Finding] = {}  # the shortest of each kind
-        self.names: dict[str, list[str]] = collections.defaultdict(list)  # of the schedules, by kind
+        self.findings: dict[str, list[Finding]] = {}  # by kind
 
     def check(self, schedule: Schedule) -> Finding | None:
         """Returns the first difference. Later ones would only follow from it."""
@@ -57,6 +56,7 @@ class Tester:
         # A crash is blamed on the statement that ran on the dead writer.
         ports = [self.cluster.writer_port(number) for kind, number in self.cluster.dead() if kind == "writer"]
         step = next((client.running for client in self.ours.running() if not ports or client.connection.port in ports), None)
+        step = error.step if hangs and not report else step
         self.ours.close()
         if not report:
             self.cluster.kill_all()
@@ -74,10 +74,7 @@ class Tester:
             if rule := listed.rule_for(finding, self.theirs):
                 self.listed[rule.name] += 1
             else:
-                self.names[finding.kind].append(schedule.name)
-                known = self.findings.setdefault(finding.kind, finding)
-                if len(finding.trace.events) < len(known.trace.events):
-                    self.findings[finding.kind] = finding
+                self.findings.setdefault(finding.kind, []).append(finding)
 
     def shrunk(self, finding: Finding, seconds: float) -> Finding:
         def check(candidate: Schedule) -> Finding | None:
@@ -95,16 +92,17 @@ class Tester:
             return smallest
         return check(smallest.schedule()) or finding
 
-    def report(self, shrink_seconds: float, only: str = "") -> None:
-        """Prints the counts, and a script of each kind that matches the pattern `only`."""
+    def report(self, shrink_seconds: float, only: str = "", per_kind: int = 1) -> None:
+        """Prints the counts, and scripts of each kind that matches the pattern `only`."""
         print("# " + ", ".join(f"{count} {what}" for what, count in self.counts.items()))
         for name, count in self.listed.most_common():
             print(f"# {count:5} listed in the manual: {name}")
-        findings = sorted(self.findings.values(), key=lambda f: (list(Symptom).index(f.difference.symptom), f.kind))
-        for finding in findings:
-            names = self.names[finding.kind]
-            print(f"# {len(names):5} {finding.kind}: {', '.join(names[:4])}", flush=True)
-        findings = [finding for finding in findings if re.search(only, finding.kind)]
+        findings: list[Finding] = []
+        for kind in sorted(self.findings, key=lambda kind: (list(Symptom).index(self.findings[kind][0].difference.symptom), kind)):
+            alike = self.findings[kind]
+            print(f"# {len(alike):5} {kind}: {', '.join(each.trace.schedule.name for each in alike[:4])}", flush=True)
+            if re.search(only, kind):
+                findings += sorted(alike, key=lambda each: len(each.trace.events))[:per_kind]
         deadline = time.monotonic() + shrink_seconds
         for left, finding in zip(range(len(findings), 0, -1), findings, strict=True):
             share = min(3 / left, 1) * (deadline - time.monotonic())
