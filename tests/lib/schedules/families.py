@@ -226,6 +226,16 @@ OTHER_DEFINITIONS = {
     "change policy": family("{ALTER POLICY p ON t USING (a + 0 > @v)|DROP POLICY p ON t}", needs="policy"),
 }
 
+# The free mode mixes these in. Without them most DDL would succeed only once in a round.
+RESTORING = (
+    "ALTER TABLE t ADD IF NOT EXISTS {x|b} int DEFAULT 3",
+    "ALTER TABLE t DROP IF EXISTS y",
+    "ALTER TABLE IF EXISTS {old RENAME TO t|side.t SET SCHEMA main}",
+    "DROP {TABLE IF EXISTS dup|VIEW IF EXISTS w|MATERIALIZED VIEW IF EXISTS n|INDEX IF EXISTS j}",
+    "DELETE FROM t WHERE id > 4",
+    "INSERT INTO t (id, a) VALUES (@k, @v)",
+)
+
 # A schedule draws from each group this many families at least and at most.
 GROUPS = (
     (ROW_CHANGES, 2, 3),

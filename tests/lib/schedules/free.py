@@ -38,10 +38,12 @@ class Load:
     database: str
     generator: Generator
     stop: threading.Event = dataclasses.field(default_factory=threading.Event)
-    lock: threading.Lock = dataclasses.field(default_factory=threading.Lock)  # guards the generator and the fields below
+    # Guards the generator, `outcomes` and `recent`.
+    lock: threading.Lock = dataclasses.field(default_factory=threading.Lock)
     outcomes: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)
     recent: collections.deque[str] = dataclasses.field(default_factory=lambda: collections.deque(maxlen=40))
     problems: list[str] = dataclasses.field(default_factory=list)
+    killed_writer: int | None = None
 
     def run(self, name: str) -> None:
         writer = CLIENTS.index(name) % len(self.cluster.writers) + 1
@@ -51,12 +53,15 @@ class Load:
                     client = Client(wire)
                     while not self.stop.is_set():
                         with self.lock:
-                            steps = self.generator.transaction(name)
+                            steps = [*self.generator.transaction(name), self.generator.restoring(name)]
                         for step in steps:
                             self._send(client, step)
                     wire.query("DISCARD ALL")
-            except (OSError, ConnectionLost, PgError):
-                self.stop.wait(0.05)  # The writer is down. The round finds out whether it was killed.
+            except (OSError, ConnectionLost, PgError) as error:
+                if writer != self.killed_writer and not isinstance(error, PgError):
+                    self.problems.append(f"writer {writer} lost a connection: {error!r}")
+                    self.stop.set()
+                self.stop.wait(0.05)  # until the writer is back
 
     def _send(self, client: Client, step: Step) -> None:
         with self.lock:
@@ -114,7 +119,7 @@ class FreeRun:
                 if victim == "leader":
                     self.cluster.restart("member", self.cluster.kill_leader())
                 else:
-                    writer = chance.choice(self.cluster.writers)
+                    writer = load.killed_writer = chance.choice(self.cluster.writers)
                     kill(self.cluster.pid("writer", writer))
                     self.cluster.restart("writer", writer)
             time.sleep(self.round_seconds / 2)

@@ -8,7 +8,7 @@ import re
 from collections.abc import Sequence
 
 from . import objects
-from .families import GROUPS, TABLE_CHANGES, Family, Place
+from .families import GROUPS, RESTORING, TABLE_CHANGES, Family, Place
 from .script import Protocol, Schedule, Step, parse_step
 
 STEPS = 26
@@ -103,6 +103,10 @@ class Generator:
                 statements = [Step(connection, "SAVEPOINT s"), *statements, Step(connection, end)]
             steps += statements
         return [*steps, self._end(connection)]
+
+    def restoring(self, connection: str) -> Step:
+        """Returns a statement that undoes what others may have done."""
+        return self._step(connection, self.random.choice(RESTORING))
 
     def interleaving(self, connections: str) -> list[Step]:
         """Returns transactions of all connections, mixed at random."""

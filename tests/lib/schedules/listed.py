@@ -4,6 +4,7 @@ Each rule quotes the manual, and tests/schedules/test_checker fails if the quota
 names both the symptom and the circumstances, so that it does not hide a fault with the same symptom."""
 
 import dataclasses
+import itertools
 import re
 from collections.abc import Callable
 
@@ -15,6 +16,7 @@ from .script import Step
 from .stage import Stage
 
 WRITES = r"\b(INSERT|UPDATE|DELETE|MERGE|FROM STDIN|EXECUTE q|do_\w+)\b"
+READS = r"\b(SELECT|UPDATE|DELETE|MERGE|TO STDOUT|EXECUTE q)\b"
 LOCKS_ROWS = r"FOR (NO KEY |KEY )?(UPDATE|SHARE)|DO UPDATE|do_rowtype"
 ADDS_KEY = r"\b(INSERT|FROM STDIN|do_upsert|do_put)\b|SET (id|b) ="
 BUILDS_INDEX = r"^(CREATE (UNIQUE )?INDEX|REINDEX \w+) (?!CONCURRENTLY)"
@@ -84,7 +86,8 @@ def rows_changed_before_a_migration(found: Finding, _: Stage) -> bool:
         return False
     if found.keeps_snapshot():
         return any_matches(found.own_steps(), DDL)
-    return any_matches(found.own_steps()[2:], DISCARDS_DATA)  # after BEGIN and a read
+    before = list(itertools.takewhile(lambda step: not step.matches(DISCARDS_DATA), found.own_steps()))
+    return len(before) < len(found.own_steps()) and any_matches(before, READS)
 
 
 @rule("concepts.md", "`serializable` certifies every read")
@@ -180,14 +183,16 @@ def internal_error_of_postgres(found: Finding, _: Stage) -> bool:
 def equals_late_start(found: Finding, postgres: Stage, lock_types: tuple[str, ...]) -> bool:
     """Returns whether Borealis answered as PostgreSQL does if waiters are sent only after their waits.
 
-    That concerns the `read committed` statements that waited for one of `lock_types` on both systems."""
+    That concerns the `read committed` statements that waited for one of `lock_types` on both systems,
+    and at other levels a transaction's first statement if it waited for a table."""
     trace, last = found.trace, found.difference.step
     answers = trace.answers()
     waited = {
         step
         for event in found.reference.events[: len(trace.events) - bool(last)]
         for step, wait in event.waits.items()
-        if wait.lock_type in lock_types and trace.isolation(step) == "read committed"
+        if wait.lock_type in lock_types
+        and (trace.isolation(step) == "read committed" or (wait.lock_type == "relation" and len(trace.transaction(step)) == 2))
     }
     ended = {step for step in waited & answers.keys() if answers[step].outcome not in ("57014", "40P01")}
     still_waiting = [last] if last in waited and last not in answers else []
@@ -213,6 +218,7 @@ def statement_runs_again(found: Finding, postgres: Stage) -> bool:
 
 @rule("design/row-and-table-locks.md", "A statement that waited moves its snapshot there")
 def newer_snapshot_after_a_table_lock(found: Finding, postgres: Stage) -> bool:
-    # PostgreSQL keeps the snapshot from before the wait for COPY TO, CREATE TABLE AS and the like.
-    differs_in_rows = found.difference.symptom in (Symptom.RESULT, Symptom.STATE)
+    # PostgreSQL keeps the snapshot from before the wait for COPY TO, CREATE TABLE AS and the like,
+    # and for the first statement of a `repeatable read` transaction.
+    differs_in_rows = found.difference.symptom in (Symptom.RESULT, Symptom.STATE) or found.expected_is("40001")
     return differs_in_rows and equals_late_start(found, postgres, (*ROW_LOCK_TYPES, "relation"))
