@@ -2,7 +2,7 @@
 
     PYTHONPATH=tests/lib python3 -m schedules --seeds 1-1000
 
-It starts its own servers. Its output is itself a file of schedules, one for each kind of difference."""
+It starts its own servers. Its output can be replayed, and has a script for each kind of difference."""
 
 import argparse
 import contextlib
@@ -23,16 +23,43 @@ def seeds(text: str) -> list[int]:
 
 
 def arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser("schedules", description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser = argparse.ArgumentParser(
+        "schedules", description=__doc__, formatter_class=argparse.RawTextHelpFormatter
+    )
     add = parser.add_argument
     add("--seeds", type=seeds, default="1-300", help="such as 7,20-29 (default: 1-300)")
-    add("--replay", type=pathlib.Path, metavar="FILE", help="play the schedules of this file instead")
-    add("--build-dir", type=pathlib.Path, default=ROOT / "build/dev", help="has the programs in bin/ (default: build/dev)")
+    add(
+        "--replay",
+        type=pathlib.Path,
+        metavar="FILE",
+        help="play the schedules of this file instead",
+    )
+    add(
+        "--build-dir",
+        type=pathlib.Path,
+        default=ROOT / "build/dev",
+        help="has the programs in bin/ (default: build/dev)",
+    )
     add("--seconds", type=float, default=float("inf"), help="start no schedule after this time")
-    add("--shrink-seconds", type=float, default=60, help="time for shrinking all differences (default: 60)")
+    add(
+        "--shrink-seconds",
+        type=float,
+        default=60,
+        help="time for shrinking all differences (default: 60)",
+    )
     add("--only", default="", metavar="PATTERN", help="shrink and print only the kinds that match")
-    add("--per-kind", type=int, default=1, metavar="N", help="scripts to print of each kind (default: 1)")
-    add("--postgres-twice", action="store_true", help="compare PostgreSQL with itself, to check determinism")
+    add(
+        "--per-kind",
+        type=int,
+        default=1,
+        metavar="N",
+        help="scripts to print of each kind (default: 1)",
+    )
+    add(
+        "--postgres-twice",
+        action="store_true",
+        help="compare PostgreSQL with itself, to check determinism",
+    )
     add("--print", action="store_true", help="print the schedules without playing them")
     return parser.parse_args()
 

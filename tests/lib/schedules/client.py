@@ -27,7 +27,11 @@ class Answer:
     def __str__(self) -> str:
         if self.error:
             return f"{self.outcome} {self.error}"
-        parts = [self.outcome, " / ".join("|".join(row) for row in self.rows[:ROWS_SHOWN]), *self.notices]
+        parts = [
+            self.outcome,
+            " / ".join("|".join(row) for row in self.rows[:ROWS_SHOWN]),
+            *self.notices,
+        ]
         return "; ".join(part for part in parts if part)
 
 

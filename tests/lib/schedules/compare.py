@@ -42,14 +42,19 @@ class Difference:
 def masked(answer: Answer) -> list[tuple[str, list[int]]]:
     """Returns each row and notice without its sequence values, and those values."""
     texts = ["|".join(row) for row in answer.rows] + list(answer.notices)
-    rows = [(SEQUENCE_VALUE.sub("#", text), list(map(int, SEQUENCE_VALUE.findall(text)))) for text in texts]
+    rows = [
+        (SEQUENCE_VALUE.sub("#", text), list(map(int, SEQUENCE_VALUE.findall(text))))
+        for text in texts
+    ]
     # Rows without an order were sorted with their sequence values, which may differ.
     count = len(answer.rows)
-    return sorted(rows[:count]) + rows[count:] if any(values for _, values in rows[:count]) else rows
+    return (
+        sorted(rows[:count]) + rows[count:] if any(values for _, values in rows[:count]) else rows
+    )
 
 
 class Comparison:
-    """Compares answers in turn. Sequence values may have other gaps, but must have the same order."""
+    """Compares answers in turn. Sequence values may have other gaps, but not another order."""
 
     def __init__(self) -> None:
         self.pairs: set[tuple[int, int]] = set()
@@ -79,11 +84,15 @@ class Comparison:
             if symptom:
                 yield Difference(symptom, step, theirs, ours)
 
-    def of_states(self, expected: dict[str, Answer], actual: dict[str, Answer]) -> Iterator[Difference]:
+    def of_states(
+        self, expected: dict[str, Answer], actual: dict[str, Answer]
+    ) -> Iterator[Difference]:
         for part in expected | actual:
             theirs, ours = expected.get(part, Answer("absent")), actual.get(part, Answer("absent"))
             if symptom := self.of_answers(theirs, ours):
-                yield Difference(symptom if symptom is Symptom.ORDER else Symptom.STATE, None, theirs, ours, part)
+                yield Difference(
+                    symptom if symptom is Symptom.ORDER else Symptom.STATE, None, theirs, ours, part
+                )
 
 
 def first_difference(stage: Stage, reference: Trace, trace: Trace) -> Difference | None:

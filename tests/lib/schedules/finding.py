@@ -16,7 +16,9 @@ VERB = r"(CREATE|DROP|ALTER) (OR REPLACE |UNIQUE |TEMP |MATERIALIZED )*\w+( CONC
 def verb(step: Step) -> str:
     found = re.match(VERB, step.sql)
     words = re.sub("OR REPLACE |UNIQUE |TEMP ", "", found[0]) if found else step.protocol.value
-    called = re.search(r"\b(do_\w+|\w+_rows|pg_\w+)\(| (AS) SELECT| (ATTACH|DETACH|PARTITION OF) ", step.sql)
+    called = re.search(
+        r"\b(do_\w+|\w+_rows|pg_\w+)\(| (AS) SELECT| (ATTACH|DETACH|PARTITION OF) ", step.sql
+    )
     return f"{words} {called[called.lastindex or 0]}" if called else words
 
 
@@ -53,8 +55,12 @@ class Finding:
 
     def wait(self) -> Wait | None:
         """Returns the wait that only one of the systems has."""
-        trace = {Symptom.WAITS: self.trace, Symptom.GOES_ON: self.reference}.get(self.difference.symptom)
-        return trace.events[len(self.trace.events) - 1].waits[self.difference.step] if trace else None
+        trace = {Symptom.WAITS: self.trace, Symptom.GOES_ON: self.reference}.get(
+            self.difference.symptom
+        )
+        return (
+            trace.events[len(self.trace.events) - 1].waits[self.difference.step] if trace else None
+        )
 
     def only_borealis_waits(self, lock_type: str) -> bool:
         return self.difference.symptom is Symptom.WAITS and self.wait().lock_type == lock_type
@@ -69,10 +75,18 @@ class Finding:
         """Returns the steps of the transactions for which only one of the systems waits."""
         wait = self.wait()
         latest = {event.step.connection: event.step for event in self.trace.events}
-        return [step for name in sorted(wait.blockers) for step in self.trace.transaction(latest[name])] if wait else []
+        return (
+            [
+                step
+                for name in sorted(wait.blockers)
+                for step in self.trace.transaction(latest[name])
+            ]
+            if wait
+            else []
+        )
 
     def committed_meanwhile(self, also_before: int = 0) -> list[Step]:
-        """Returns the steps that others have committed since the first statement of the step's transaction."""
+        """Returns what others have committed since the first statement of the step's transaction."""
         own = [step for step in self.own_steps() if not step.matches("^(BEGIN|SAVEPOINT)")]
         sent = [event.step for event in self.trace.events]
         if not own or own[0] not in sent:
@@ -81,7 +95,11 @@ class Finding:
         for event in self.trace.events[max(sent.index(own[0]) - also_before, 0) :]:
             for step, answer in event.answers.items():
                 whole = self.trace.transaction(step)
-                alone = len(whole) == 1 and not step.matches("^BEGIN") and (not answer.error or step.matches("^CALL|CONCURRENTLY"))
+                alone = (
+                    len(whole) == 1
+                    and not step.matches("^BEGIN")
+                    and (not answer.error or step.matches("^CALL|CONCURRENTLY"))
+                )
                 if step.connection != own[0].connection and (alone or answer.outcome == "COMMIT"):
                     steps += whole
         return steps
@@ -94,14 +112,23 @@ class Finding:
         if found.symptom in (Symptom.STATE, Symptom.ORDER):
             return " ".join([*words, *found.detail.split()[:1] * (found.symptom is Symptom.STATE)])
         serious = found.symptom in (Symptom.CRASH, Symptom.HANG) or self.actual_is("XX000")
-        if self.keeps_snapshot() and not serious and any(step.matches(DDL) for step in self.committed_meanwhile()):
+        if (
+            self.keeps_snapshot()
+            and not serious
+            and any(step.matches(DDL) for step in self.committed_meanwhile())
+        ):
             return f"{words[0]} with a snapshot from before another's DDL"
         if found.step:
-            words.append(f"at {verb(found.step)}" + " with an old snapshot" * (self.keeps_snapshot() and self.actual_is("40001")))
+            words.append(
+                f"at {verb(found.step)}"
+                + " with an old snapshot" * (self.keeps_snapshot() and self.actual_is("40001"))
+            )
         if wait := self.wait():
             words.append(f"for {wait.lock_type}")
         if found.symptom is Symptom.OUTCOME:
-            words.append(f"(PostgreSQL {outcome(found.expected)}, Borealis {outcome(found.actual)})")
+            words.append(
+                f"(PostgreSQL {outcome(found.expected)}, Borealis {outcome(found.actual)})"
+            )
         return " ".join(words)
 
     def schedule(self) -> Schedule:
@@ -121,7 +148,10 @@ class Finding:
         if found.symptom is Symptom.SETUP:
             notes.append(f"Borealis: {found.actual}")
         elif found.expected or found.actual:
-            notes += [f"PostgreSQL: {found.expected or 'waits'}", f"Borealis:   {found.actual or 'waits'}"]
+            notes += [
+                f"PostgreSQL: {found.expected or 'waits'}",
+                f"Borealis:   {found.actual or 'waits'}",
+            ]
         if found.expected and found.actual and found.symptom is not Symptom.OUTCOME:
             if found.expected.columns != found.actual.columns:
                 notes.append(f"columns: {found.expected.columns} and {found.actual.columns}")

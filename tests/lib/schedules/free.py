@@ -1,4 +1,4 @@
-"""Runs generated transactions freely on all writers while processes are killed, and checks invariants.
+"""Runs generated transactions freely while processes are killed, and checks invariants.
 
 A run consists of rounds. Each has the objects and families of one seed, but its timing is not
 repeatable, so a failure prints what was sent last."""
@@ -27,7 +27,15 @@ PATIENCE_SECONDS = 60
 SETTINGS = {"search_path": objects.SCHEMA, "deadlock_timeout": "20ms", "lock_timeout": "300ms"}
 SANITIZER_REPORT = r"(?m)^.*(?:runtime error:|ERROR: \w+Sanitizer).*(?:\n.*){0,30}"
 # Rounds take these in turn: what is killed, and whether a subscriber follows.
-PLANS = (("writer", True), ("", False), ("leader", False), ("", True), ("writer", False), ("leader", True), ("", False))
+PLANS = (
+    ("writer", True),
+    ("", False),
+    ("leader", False),
+    ("", True),
+    ("writer", False),
+    ("leader", True),
+    ("", False),
+)
 
 
 @dataclasses.dataclass
@@ -41,7 +49,9 @@ class Load:
     # Guards the generator, `outcomes` and `recent`.
     lock: threading.Lock = dataclasses.field(default_factory=threading.Lock)
     outcomes: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)
-    recent: collections.deque[str] = dataclasses.field(default_factory=lambda: collections.deque(maxlen=40))
+    recent: collections.deque[str] = dataclasses.field(
+        default_factory=lambda: collections.deque(maxlen=40)
+    )
     problems: list[str] = dataclasses.field(default_factory=list)
     killed_writer: int | None = None
 
@@ -49,11 +59,16 @@ class Load:
         writer = CLIENTS.index(name) % len(self.cluster.writers) + 1
         while not self.stop.is_set():
             try:
-                with self.cluster.connect(writer, database=self.database, timeout=PATIENCE_SECONDS, **SETTINGS) as wire:
+                with self.cluster.connect(
+                    writer, database=self.database, timeout=PATIENCE_SECONDS, **SETTINGS
+                ) as wire:
                     client = Client(wire)
                     while not self.stop.is_set():
                         with self.lock:
-                            steps = [*self.generator.transaction(name), self.generator.restoring(name)]
+                            steps = [
+                                *self.generator.transaction(name),
+                                self.generator.restoring(name),
+                            ]
                         for step in steps:
                             self._send(client, step)
                     wire.query("DISCARD ALL")
@@ -80,7 +95,9 @@ class Load:
 
 
 class FreeRun:
-    def __init__(self, cluster: servers.Cluster, server: postgres.Server, round_seconds: float) -> None:
+    def __init__(
+        self, cluster: servers.Cluster, server: postgres.Server, round_seconds: float
+    ) -> None:
         self.cluster, self.round_seconds = cluster, round_seconds
         self.subscriber = subscriber.Subscriber(server, cluster)
         self.counts: collections.Counter[str] = collections.Counter()
@@ -140,16 +157,22 @@ class FreeRun:
         return found
 
 
-def run(build: pathlib.Path, seconds: float, first_seed: int, round_seconds: float, *flags: str) -> collections.Counter[str]:
-    """Plays rounds for `seconds`, but at least three. Returns the counts, or fails at the first problem."""
+def run(
+    build: pathlib.Path, seconds: float, first_seed: int, round_seconds: float, *flags: str
+) -> collections.Counter[str]:
+    """Plays rounds for `seconds`, at least three. Returns counts, or fails at the first problem."""
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(servers.cluster(build, 3, *flags))
-        free = FreeRun(cluster, stack.enter_context(servers.reference(*subscriber.SETTINGS)), round_seconds)
+        free = FreeRun(
+            cluster, stack.enter_context(servers.reference(*subscriber.SETTINGS)), round_seconds
+        )
         deadline, number, found = time.monotonic() + seconds, 0, []
         while not found and (number < 3 or time.monotonic() < deadline):
             found = free.round(first_seed + number, *PLANS[number % len(PLANS)])
             number += 1
-        logs = [cluster.log("member", n) for n in cluster.members] + [cluster.log("writer", n) for n in cluster.writers]
+        logs = [cluster.log("member", n) for n in cluster.members] + [
+            cluster.log("writer", n) for n in cluster.writers
+        ]
         found += [report for log in logs for report in re.findall(SANITIZER_REPORT, log)]
         print(", ".join(f"{count} {what}" for what, count in free.counts.most_common()), flush=True)
         assert not found, "\n".join(found)

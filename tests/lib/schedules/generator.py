@@ -12,7 +12,11 @@ from .families import GROUPS, RESTORING, TABLE_CHANGES, Family, Place
 from .script import Protocol, Schedule, Step, parse_step
 
 STEPS = 26
-BEGINS = {"BEGIN": 12, "BEGIN ISOLATION LEVEL REPEATABLE READ": 2, "BEGIN ISOLATION LEVEL SERIALIZABLE": 1}
+BEGINS = {
+    "BEGIN": 12,
+    "BEGIN ISOLATION LEVEL REPEATABLE READ": 2,
+    "BEGIN ISOLATION LEVEL SERIALIZABLE": 1,
+}
 TAKES_PARAMETERS = r"(SELECT(?!.* INTO )|INSERT|UPDATE|DELETE|MERGE|WITH)\b"
 
 
@@ -24,15 +28,24 @@ class Generator:
         self.layout = self.random.choice(["plain", "plain", "partitioned", *objects.LAYOUTS])
         self.families: list[Family] = []
         for group, least, most in GROUPS:
-            fitting = [each for each in group.values() if self._fits(each) and (each.replicable or not replicable)]
+            fitting = [
+                each
+                for each in group.values()
+                if self._fits(each) and (each.replicable or not replicable)
+            ]
             weights = [each.weight for each in fitting]
-            self.families += self.random.choices(fitting, weights, k=self.random.randint(least, most))
+            self.families += self.random.choices(
+                fitting, weights, k=self.random.randint(least, most)
+            )
         wanted = {name for each in self.families for name in each.needs}
         wanted.update(self.random.sample(objects.BACKGROUND, self.random.randint(0, 2)))
         for name, each in reversed(objects.OBJECTS.items()):
             if name in wanted:
                 wanted.update(each.needs)
-        chosen = [objects.LAYOUTS[self.layout], *(each for name, each in objects.OBJECTS.items() if name in wanted)]
+        chosen = [
+            objects.LAYOUTS[self.layout],
+            *(each for name, each in objects.OBJECTS.items() if name in wanted),
+        ]
         self.setup = tuple(self._choose(sql) for each in chosen for sql in each.statements)
         self.targets = [target for each in chosen for target in each.targets]
         # All families that the chosen objects allow, each as often as its weight says.
@@ -45,7 +58,12 @@ class Generator:
         ]
         self.hot_key = self.random.randint(1, 3)
         self.protocols = self.random.choice(
-            [[Protocol.SIMPLE], [Protocol.SIMPLE], [Protocol.SIMPLE, Protocol.BIND], [Protocol.BIND, Protocol.PREPARED]]
+            [
+                [Protocol.SIMPLE],
+                [Protocol.SIMPLE],
+                [Protocol.SIMPLE, Protocol.BIND],
+                [Protocol.BIND, Protocol.PREPARED],
+            ]
         )
 
     def _fits(self, family: Family) -> bool:
@@ -54,7 +72,9 @@ class Generator:
     def _choose(self, template: str) -> str:
         count = 1
         while count:
-            template, count = re.subn(r"\{([^{}]*)\}", lambda m: self.random.choice(m[1].split("|")), template)
+            template, count = re.subn(
+                r"\{([^{}]*)\}", lambda m: self.random.choice(m[1].split("|")), template
+            )
         return template
 
     def _relation(self, word: re.Match[str]) -> str:
@@ -64,7 +84,11 @@ class Generator:
     def _number(self, kind: str) -> int:
         if kind == "k":
             return self.hot_key if self.random.random() < 0.65 else self.random.randint(1, 4)
-        return self.random.choice((5, 5, 5, 6, 7, self.hot_key)) if kind == "new" else self.random.randint(1, 5)
+        return (
+            self.random.choice((5, 5, 5, 6, 7, self.hot_key))
+            if kind == "new"
+            else self.random.randint(1, 5)
+        )
 
     def _step(self, connection: str, template: str) -> Step:
         text = re.sub(r"@t(able)?\b", self._relation, self._choose(template))
@@ -81,8 +105,12 @@ class Generator:
             return parse_step(f"{connection}: {text}")
         return Step(connection, text, protocol, tuple(parameters))
 
-    def _statements(self, connection: str, unfit: Place, among: Sequence[Family] = ()) -> list[Step]:
-        family = self.random.choice([each for each in among or self.families if each.place is not unfit])
+    def _statements(
+        self, connection: str, unfit: Place, among: Sequence[Family] = ()
+    ) -> list[Step]:
+        family = self.random.choice(
+            [each for each in among or self.families if each.place is not unfit]
+        )
         return [self._step(connection, template) for template in family.templates]
 
     def _begin(self, connection: str) -> Step:
@@ -121,18 +149,28 @@ class Generator:
         return steps
 
     def encounters(self, connections: str) -> list[Step]:
-        """Returns blocks that stay open while the others send a statement each. Most of those wait."""
-        migrations = [each for each in self.possible if each in TABLE_CHANGES.values() and each.place is not Place.ALONE]
+        """Returns blocks that stay open while the others send a statement each."""
+        migrations = [
+            each
+            for each in self.possible
+            if each in TABLE_CHANGES.values() and each.place is not Place.ALONE
+        ]
         steps: list[Step] = []
         while len(steps) < STEPS:
-            holder, *visitors = self.random.sample(connections, self.random.randint(2, len(connections)))
+            holder, *visitors = self.random.sample(
+                connections, self.random.randint(2, len(connections))
+            )
             among = migrations if self.random.random() < 0.5 else ()
             steps += [self._begin(holder), *self._statements(holder, Place.ALONE, among)]
             for name in visitors:
                 if self.random.random() < 0.25:
                     steps += self.transaction(name)
                 else:
-                    steps += self._statements(name, Place.BLOCK, self.random.choice((self.families, self.possible, self.possible)))
+                    steps += self._statements(
+                        name,
+                        Place.BLOCK,
+                        self.random.choice((self.families, self.possible, self.possible)),
+                    )
             if self.random.random() < 0.5:
                 steps += self._statements(holder, Place.ALONE)
             steps.append(self._end(holder))

@@ -49,7 +49,8 @@ LAYOUTS = {
     ),
     "unique_key": define(f"CREATE TABLE t (id int NOT NULL UNIQUE, {COLUMNS})", FILL),
     "generated": define(
-        f"CREATE TABLE t (id int PRIMARY KEY, {COLUMNS}, g int GENERATED ALWAYS AS (a * 2) STORED)", FILL
+        f"CREATE TABLE t (id int PRIMARY KEY, {COLUMNS}, g int GENERATED ALWAYS AS (a * 2) STORED)",
+        FILL,
     ),
     "partitioned": define(
         f"CREATE TABLE t (id int PRIMARY KEY, {COLUMNS}) PARTITION BY RANGE (id)",
@@ -63,7 +64,10 @@ LAYOUTS = {
 # An object follows those that it needs.
 OBJECTS = {
     "sequence": define(f"CREATE SEQUENCE seq START {SEQUENCE_START}"),
-    "log": define("CREATE TABLE log (n bigint DEFAULT nextval('seq'), what varchar(9), id int, a int)", needs="sequence"),
+    "log": define(
+        "CREATE TABLE log (n bigint DEFAULT nextval('seq'), what varchar(9), id int, a int)",
+        needs="sequence",
+    ),
     "child": define(
         f"CREATE TABLE c (id int PRIMARY KEY, {COLUMNS})",
         "CREATE INDEX c_a ON c (a, id)",
@@ -75,12 +79,23 @@ OBJECTS = {
         "{||| DEFERRABLE INITIALLY DEFERRED}",
         needs="child",
     ),
-    "spare": define("CREATE TABLE spare (LIKE t INCLUDING GENERATED)", "INSERT INTO spare (id, a, b) VALUES (8, 1, 80)"),
+    "spare": define(
+        "CREATE TABLE spare (LIKE t INCLUDING GENERATED)",
+        "INSERT INTO spare (id, a, b) VALUES (8, 1, 80)",
+    ),
     "index": define("CREATE INDEX i ON t {(a)|(b, a)|((a + b))|(a) WHERE b > 10}"),
-    "view": define("CREATE VIEW v AS SELECT id, a, b, ver FROM t{|| WHERE a + 0 < 8 WITH CHECK OPTION}", targets="v"),
-    "materialized_view": define("CREATE MATERIALIZED VIEW m AS SELECT id, a FROM t", "CREATE UNIQUE INDEX ON m (id)"),
+    "view": define(
+        "CREATE VIEW v AS SELECT id, a, b, ver FROM t{|| WHERE a + 0 < 8 WITH CHECK OPTION}",
+        targets="v",
+    ),
+    "materialized_view": define(
+        "CREATE MATERIALIZED VIEW m AS SELECT id, a FROM t", "CREATE UNIQUE INDEX ON m (id)"
+    ),
     "stamp_function": define(
-        trigger_function("stamp", "NEW.ver = nextval('seq'); RAISE NOTICE 'ran with %', NEW.ver; RETURN NEW"), needs="sequence"
+        trigger_function(
+            "stamp", "NEW.ver = nextval('seq'); RAISE NOTICE 'ran with %', NEW.ver; RETURN NEW"
+        ),
+        needs="sequence",
     ),
     "stamp": define(
         "CREATE TRIGGER stamp BEFORE {UPDATE|INSERT OR UPDATE} ON t FOR EACH ROW EXECUTE FUNCTION stamp()",
@@ -102,7 +117,9 @@ OBJECTS = {
         "CREATE TRIGGER guard BEFORE UPDATE OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION guard()",
     ),
     "counter": define(
-        trigger_function("tally", "UPDATE c SET b = b + (SELECT count(*) FROM changed) WHERE id = 1; RETURN NULL"),
+        trigger_function(
+            "tally", "UPDATE c SET b = b + (SELECT count(*) FROM changed) WHERE id = 1; RETURN NULL"
+        ),
         "CREATE TRIGGER tally AFTER {INSERT|UPDATE} ON t REFERENCING NEW TABLE AS changed EXECUTE FUNCTION tally()",
         needs="child",
     ),
@@ -153,7 +170,11 @@ OBJECTS = {
         "GRANT USAGE ON SCHEMA main TO schedule_user",
         "GRANT SELECT, UPDATE ON t TO schedule_user",
     ),
-    "policy": define("ALTER TABLE t ENABLE ROW LEVEL SECURITY", "CREATE POLICY p ON t USING (a + 0 < 4)", needs="roles"),
+    "policy": define(
+        "ALTER TABLE t ENABLE ROW LEVEL SECURITY",
+        "CREATE POLICY p ON t USING (a + 0 < 4)",
+        needs="roles",
+    ),
 }
-# These change what other statements do, so a schedule may have them although no statement names them.
+# These change what other statements do, so a schedule may have them without naming them.
 BACKGROUND = ("foreign_key", "index", "view", "stamp", "audit", "guard", "counter", "instead")

@@ -39,7 +39,10 @@ class Trace:
         """Returns the steps of the step's transaction, up to the step itself."""
         steps: list[Step] = []
         for event in self.events:
-            if event.step.connection == step.connection and event.step.protocol is not Protocol.CANCEL:
+            if (
+                event.step.connection == step.connection
+                and event.step.protocol is not Protocol.CANCEL
+            ):
                 steps = [*steps, event.step] if event.in_block else [event.step]
             if event.step is step:
                 break
@@ -56,10 +59,14 @@ def may_race(waits: dict[Step, Wait]) -> bool:
 
     def queues_behind(step: Step, other: Step) -> bool:
         # Waiters for a row compete again for its new version.
-        return other.connection in waits[step].blockers and waits[step].lock_type not in ROW_LOCK_TYPES
+        return (
+            other.connection in waits[step].blockers and waits[step].lock_type not in ROW_LOCK_TYPES
+        )
 
     return has_cycle(waits) or not all(
-        queues_behind(a, b) or queues_behind(b, a) or (a.matches(PLAIN_READ) and b.matches(PLAIN_READ))
+        queues_behind(a, b)
+        or queues_behind(b, a)
+        or (a.matches(PLAIN_READ) and b.matches(PLAIN_READ))
         for a, b in itertools.combinations(waits, 2)
     )
 
@@ -88,8 +95,12 @@ def closes_deadlock(event: Event) -> bool:
     if answer := event.answers.get(event.step):
         return answer.outcome == "40P01"
     types = {wait.lock_type for wait in event.waits.values()}
-    # In a mixed cycle Borealis ends a wait for a row or table, so this step would not be its victim.
-    mixed = event.step in event.waits and event.waits[event.step].lock_type == "advisory" and len(types) > 1
+    # In a mixed cycle Borealis ends a wait for a row or table, so this step is not its victim.
+    mixed = (
+        event.step in event.waits
+        and event.waits[event.step].lock_type == "advisory"
+        and len(types) > 1
+    )
     return event.step in event.waits and has_cycle(event.waits) and not mixed
 
 

@@ -1,17 +1,17 @@
 r"""Defines a schedule, and reads and writes its text.
 
-    == name
-    setup: sql              runs before the steps; all such lines form one transaction
-    A: sql                  a step of connection A, by the simple protocol
-    B& sql                  the same; `&` tells the reader that it waits on PostgreSQL
-    A: sql \bind 1 2        by the extended protocol, with these parameters
-    A: sql \prepared 1 2    as a named statement, which is parsed at its first use
-    A: sql \portal 1 2      in a named portal that returns one row
-    A: \resume              returns the other rows of that portal
-    A: sql \copy 1,2 3,4    with these lines as the data of COPY
-    A: \cancel              cancels the statement in which A waits
-    A: \victim sql          closes a deadlock, and is the one that looks for it
-    # text                  a comment
+== name
+setup: sql              runs before the steps; all such lines form one transaction
+A: sql                  a step of connection A, by the simple protocol
+B& sql                  the same; `&` tells the reader that it waits on PostgreSQL
+A: sql \bind 1 2        by the extended protocol, with these parameters
+A: sql \prepared 1 2    as a named statement, which is parsed at its first use
+A: sql \portal 1 2      in a named portal that returns one row
+A: \resume              returns the other rows of that portal
+A: sql \copy 1,2 3,4    with these lines as the data of COPY
+A: \cancel              cancels the statement in which A waits
+A: \victim sql          closes a deadlock, and is the one that looks for it
+# text                  a comment
 """
 
 import dataclasses

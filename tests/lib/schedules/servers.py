@@ -43,7 +43,9 @@ class Cluster(ProcessCluster):
         return (self.directory / f"{kind}-{number}" / "log").read_text(errors="replace")
 
     def pid(self, kind: str, number: int) -> int:
-        return json.loads((self.directory / "cluster.json").read_text())[kind + "s"][number - 1]["pid"]
+        return json.loads((self.directory / "cluster.json").read_text())[kind + "s"][number - 1][
+            "pid"
+        ]
 
     def dead(self) -> list[tuple[str, int]]:
         """Returns the kind and number of each process that does not run."""
@@ -55,7 +57,10 @@ class Cluster(ProcessCluster):
         lines = []
         for kind, number in self.dead():
             last_run = self.log(kind, number).rpartition("writer serving")[2]
-            lines += [f"{kind} {number} has ended; the end of its log:", *last_run.splitlines()[1:][-LOG_LINES:]]
+            lines += [
+                f"{kind} {number} has ended; the end of its log:",
+                *last_run.splitlines()[1:][-LOG_LINES:],
+            ]
         return "\n".join(lines)
 
 

@@ -15,13 +15,21 @@ Part = frozenset[Step | str]  # steps and lines of the setup
 
 def without(schedule: Schedule, part: Part) -> Schedule:
     setup = tuple(sql for sql in schedule.setup if sql not in part)
-    return Schedule(schedule.name, setup, tuple(step for step in schedule.steps if step not in part))
+    return Schedule(
+        schedule.name, setup, tuple(step for step in schedule.steps if step not in part)
+    )
 
 
 def unused_setup(schedule: Schedule) -> Part:
     """Returns the lines that neither create nor fill an object that a step names."""
-    words = set(re.findall(r"\w+", " ".join(step.sql for step in schedule.steps))) | {"t", "t1", "t2"}
-    return frozenset(sql for sql in schedule.setup if not words.intersection(re.findall(r"^[A-Z ]+ (\w+)", sql)))
+    words = set(re.findall(r"\w+", " ".join(step.sql for step in schedule.steps))) | {
+        "t",
+        "t1",
+        "t2",
+    }
+    return frozenset(
+        sql for sql in schedule.setup if not words.intersection(re.findall(r"^[A-Z ]+ (\w+)", sql))
+    )
 
 
 def parts(finding: Finding) -> Iterator[Part]:
@@ -34,10 +42,15 @@ def parts(finding: Finding) -> Iterator[Part]:
     yield unused_setup(schedule)
     for name in sorted({step.connection for step in schedule.steps}):
         yield frozenset(step for step in schedule.steps if step.connection == name)
-    transactions = {steps[0]: steps for steps in map(finding.reference.transaction, schedule.steps) if steps}
+    transactions = {
+        steps[0]: steps for steps in map(finding.reference.transaction, schedule.steps) if steps
+    }
     yield from map(frozenset, transactions.values())
     for pattern in ("^(BEGIN|COMMIT|ROLLBACK$)", "^(SAVEPOINT|RELEASE|ROLLBACK TO)"):
-        yield from (frozenset(step for step in steps if step.matches(pattern)) for steps in transactions.values())
+        yield from (
+            frozenset(step for step in steps if step.matches(pattern))
+            for steps in transactions.values()
+        )
     setup = [sql for sql in schedule.setup if not re.match(MAIN_TABLE, sql)]
     yield from (frozenset([line]) for line in reversed([*setup, *schedule.steps]))
 
@@ -54,8 +67,10 @@ def with_simple_protocol(schedule: Schedule) -> Schedule:
     return dataclasses.replace(schedule, steps=tuple(map(simple, schedule.steps)))
 
 
-def shrink(finding: Finding, check: Callable[[Schedule], Finding | None], deadline: float) -> Finding:
-    """Returns the smallest finding that it reaches by `deadline`. `check` returns only like ones."""
+def shrink(
+    finding: Finding, check: Callable[[Schedule], Finding | None], deadline: float
+) -> Finding:
+    """Returns the smallest finding that it reaches by `deadline`. `check` ignores other kinds."""
 
     def attempt(candidate: Schedule, longer_by: int = 0) -> None:
         nonlocal finding

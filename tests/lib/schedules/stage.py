@@ -36,7 +36,10 @@ class Hang(Exception):
     """A statement neither ends nor waits for a lock, or a deadlock is not resolved."""
 
     def __init__(self, step: Step, waits: "dict[Step, Wait]") -> None:
-        seen = [f"{each.connection} for {wait.lock_type} of {'+'.join(sorted(wait.blockers))}" for each, wait in waits.items()]
+        seen = [
+            f"{each.connection} for {wait.lock_type} of {'+'.join(sorted(wait.blockers))}"
+            for each, wait in waits.items()
+        ]
         super().__init__(f"waiting: {', '.join(seen) or 'nobody'}")
         self.step = step
 
@@ -164,7 +167,9 @@ class Stage:
         last: dict[Step, Wait] = {}
         since = 0.0
         while running := self.running():
-            doubtful = expected is not None and any(client.running in expected.answers for client in running)
+            doubtful = expected is not None and any(
+                client.running in expected.answers for client in running
+            )
             if ready := select.select(running, [], [], 0.05 if doubtful else pause)[0]:
                 for client in ready:
                     step = client.running
@@ -179,9 +184,15 @@ class Stage:
             repeated = waits == last
             if not repeated:
                 last, since = waits, now
-            if settled and (repeated or len(waits) == 1) and now - since >= self.confirm_seconds * doubtful:
+            if (
+                settled
+                and (repeated or len(waits) == 1)
+                and now - since >= self.confirm_seconds * doubtful
+            ):
                 return waits
-            if now - began > (HIDDEN_WAIT_SECONDS if expected and not doubtful else PATIENCE_SECONDS):
+            if now - began > (
+                HIDDEN_WAIT_SECONDS if expected and not doubtful else PATIENCE_SECONDS
+            ):
                 silent = [client.running for client in running if client.running not in waits]
                 raise Hang(silent[0] if silent else sent, self._with_lock_types(waits))
             pause = min(pause * 2, 0.05)
@@ -202,7 +213,9 @@ class Stage:
         assert self.observer is not None
         types = dict(self.observer.query(AWAITED_LOCKS)[0].rows)
         return {
-            step: Wait(wait.blockers, types.get(str(self.clients[step.connection].connection.pid), ""))
+            step: Wait(
+                wait.blockers, types.get(str(self.clients[step.connection].connection.pid), "")
+            )
             for step, wait in waits.items()
         }
 

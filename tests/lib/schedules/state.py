@@ -18,7 +18,10 @@ DEFINITIONS = {
                 attgenerated, atthasdef FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
             WHERE relnamespace {IN_SCHEMAS} AND relkind NOT IN ('i', 'I', 'S') AND attnum > 0 AND NOT attisdropped""",
     ),
-    "defaults": (r"DEFAULT|LIKE", "SELECT adrelid::regclass, adnum, pg_get_expr(adbin, adrelid) FROM pg_attrdef"),
+    "defaults": (
+        r"DEFAULT|LIKE",
+        "SELECT adrelid::regclass, adnum, pg_get_expr(adbin, adrelid) FROM pg_attrdef",
+    ),
     # The manual: a foreign key to a partitioned table has no rows for the referenced partitions.
     "constraints": (
         r"ALTER|DROP|CREATE TABLE",
@@ -30,7 +33,10 @@ DEFINITIONS = {
         f"""SELECT pg_get_indexdef(indexrelid), indisvalid FROM pg_index JOIN pg_class c ON c.oid = indrelid
             WHERE relnamespace {IN_SCHEMAS}""",
     ),
-    "inheritance": (r"PARTITION|INHERIT", "SELECT inhrelid::regclass, inhparent::regclass FROM pg_inherits"),
+    "inheritance": (
+        r"PARTITION|INHERIT",
+        "SELECT inhrelid::regclass, inhparent::regclass FROM pg_inherits",
+    ),
     "triggers": (
         r"TRIGGER|CASCADE|PARTITION",
         "SELECT pg_get_triggerdef(oid), tgenabled FROM pg_trigger WHERE NOT tgisinternal",
@@ -45,7 +51,10 @@ DEFINITIONS = {
             LEFT JOIN pg_enum ON enumtypid = t.oid WHERE typnamespace {IN_SCHEMAS} AND typtype IN ('d', 'e')""",
     ),
     "policies": (r"POLICY", "SELECT polrelid::regclass, polname, polcmd FROM pg_policy"),
-    "schemas": (r"SCHEMA", f"SELECT nspname, nspowner::regrole, nspacl FROM pg_namespace WHERE nspname IN {objects.SCHEMAS}"),
+    "schemas": (
+        r"SCHEMA",
+        f"SELECT nspname, nspowner::regrole, nspacl FROM pg_namespace WHERE nspname IN {objects.SCHEMAS}",
+    ),
     "roles": (
         r"ROLE|GRANT|REVOKE",
         f"""SELECT rolname, rolcreatedb, rolinherit, rolconnlimit, roleid::regrole FROM pg_roles r

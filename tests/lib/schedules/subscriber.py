@@ -1,4 +1,4 @@
-"""Follows the tables t and c with a PostgreSQL subscription, and compares them with their source."""
+"""Follows the tables t and c with a PostgreSQL subscription, and compares them."""
 
 import backups
 import postgres
@@ -25,11 +25,20 @@ class Subscriber:
         self.connection.query(objects.CLEAR)
         for table in self.tables:
             self.connection.query(f"CREATE TABLE {table} (id int PRIMARY KEY, {objects.COLUMNS})")
-        if source.value("SELECT count(*) FROM pg_index WHERE indrelid = 't'::regclass AND indisprimary") == "0":
+        if (
+            source.value(
+                "SELECT count(*) FROM pg_index WHERE indrelid = 't'::regclass AND indisprimary"
+            )
+            == "0"
+        ):
             source.query("ALTER TABLE t REPLICA IDENTITY FULL")
-        source.query(f"CREATE PUBLICATION {NAME} FOR TABLE {', '.join(self.tables)} WITH (publish_via_partition_root)")
+        source.query(
+            f"CREATE PUBLICATION {NAME} FOR TABLE {', '.join(self.tables)} WITH (publish_via_partition_root)"
+        )
         address = replication.conninfo(self.cluster, database)
-        self.connection.query(f"CREATE SUBSCRIPTION {NAME} CONNECTION '{address}' PUBLICATION {NAME}")
+        self.connection.query(
+            f"CREATE SUBSCRIPTION {NAME} CONNECTION '{address}' PUBLICATION {NAME}"
+        )
         copying = "SELECT count(*) FROM pg_subscription_rel WHERE srsubstate NOT IN ('s', 'r')"
         backups.wait_for("the initial copy", lambda: self.connection.value(copying) == "0")
 
@@ -38,7 +47,10 @@ class Subscriber:
         replication.wait_confirmed(source, NAME)
         found = []
         for table in self.tables:
-            theirs, ours = (side.query(f"SELECT {COLUMNS} FROM {table} ORDER BY id")[0].rows for side in (self.connection, source))
+            theirs, ours = (
+                side.query(f"SELECT {COLUMNS} FROM {table} ORDER BY id")[0].rows
+                for side in (self.connection, source)
+            )
             if theirs != ours:
                 found.append(f"the subscriber has {theirs} in {table}, but the source has {ours}")
         return found

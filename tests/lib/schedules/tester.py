@@ -21,12 +21,18 @@ EXIT_SECONDS = 10
 
 
 class Tester:
-    """Compares `subject` with PostgreSQL. The subject is a cluster, or servers that do not crash."""
+    """Compares `subject` with PostgreSQL: a cluster, or servers that do not crash."""
 
-    def __init__(self, server: postgres.Server, subject: Cluster | Sequence[postgres.Server]) -> None:
+    def __init__(
+        self, server: postgres.Server, subject: Cluster | Sequence[postgres.Server]
+    ) -> None:
         self.cluster = subject if isinstance(subject, Cluster) else None
         self.theirs = Stage([server], key_order=True)
-        self.ours = Stage(subject.servers()) if isinstance(subject, Cluster) else Stage(subject, key_order=True)
+        self.ours = (
+            Stage(subject.servers())
+            if isinstance(subject, Cluster)
+            else Stage(subject, key_order=True)
+        )
         self.counts: collections.Counter[str] = collections.Counter()
         self.listed: collections.Counter[str] = collections.Counter()
         self.findings: dict[str, list[Finding]] = {}  # by kind
@@ -41,7 +47,9 @@ class Tester:
             self.ours.release()
         except (Hang, ConnectionLost, OSError, PgError) as error:
             difference = self._recover(error)
-        self.counts.update(steps=len(trace.events), waits=len(trace.waits()), agreed=int(difference is None))
+        self.counts.update(
+            steps=len(trace.events), waits=len(trace.waits()), agreed=int(difference is None)
+        )
         return Finding(difference, expected, trace) if difference else None
 
     def _recover(self, error: Exception) -> Difference:
@@ -51,17 +59,34 @@ class Tester:
         hangs = isinstance(error, Hang)
         # A process closes its sockets shortly before it ends.
         deadline = time.monotonic() + EXIT_SECONDS
-        while not (report := self.cluster.crash_report()) and not hangs and time.monotonic() < deadline:
+        while (
+            not (report := self.cluster.crash_report())
+            and not hangs
+            and time.monotonic() < deadline
+        ):
             time.sleep(0.01)
         # A crash is blamed on the statement that ran on the dead writer.
-        ports = [self.cluster.writer_port(number) for kind, number in self.cluster.dead() if kind == "writer"]
-        step = next((client.running for client in self.ours.running() if not ports or client.connection.port in ports), None)
+        ports = [
+            self.cluster.writer_port(number)
+            for kind, number in self.cluster.dead()
+            if kind == "writer"
+        ]
+        step = next(
+            (
+                client.running
+                for client in self.ours.running()
+                if not ports or client.connection.port in ports
+            ),
+            None,
+        )
         step = error.step if hangs and not report else step
         self.ours.close()
         if not report:
             self.cluster.kill_all()
         self.cluster.command("up")
-        return Difference(Symptom.CRASH if report else Symptom.HANG, step, detail=report or repr(error))
+        return Difference(
+            Symptom.CRASH if report else Symptom.HANG, step, detail=report or repr(error)
+        )
 
     def run(self, schedules: Iterable[Schedule], seconds: float = float("inf")) -> None:
         deadline = time.monotonic() + seconds
@@ -98,9 +123,15 @@ class Tester:
         for name, count in self.listed.most_common():
             print(f"# {count:5} listed in the manual: {name}")
         findings: list[Finding] = []
-        for kind in sorted(self.findings, key=lambda kind: (list(Symptom).index(self.findings[kind][0].difference.symptom), kind)):
+        for kind in sorted(
+            self.findings,
+            key=lambda kind: (list(Symptom).index(self.findings[kind][0].difference.symptom), kind),
+        ):
             alike = self.findings[kind]
-            print(f"# {len(alike):5} {kind}: {', '.join(each.trace.schedule.name for each in alike[:4])}", flush=True)
+            print(
+                f"# {len(alike):5} {kind}: {', '.join(each.trace.schedule.name for each in alike[:4])}",
+                flush=True,
+            )
             if re.search(only, kind):
                 findings += sorted(alike, key=lambda each: len(each.trace.events))[:per_kind]
         deadline = time.monotonic() + shrink_seconds
