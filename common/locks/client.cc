@@ -70,6 +70,11 @@ void Client::Route(uint64_t id) {
   const LockRequest& request = pending.request;
   const LockItem& first = request.items[0];
   const TableId table = wire::LockedTable(first.key);
+  if (request.policy == wire::LockPolicy::kCheck) {
+    if (state_ != State::kWelcome) return;
+    pending.place = Place::kChecking;
+    return AskLeader(&pending, request.policy);
+  }
   if (request.policy != wire::LockPolicy::kAwaitOwners) {
     const std::optional<Version> version = TryWeakLock(pending.owner, table, first.kind);
     if (version) return Finish(id, {.version = *version});

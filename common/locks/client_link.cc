@@ -143,7 +143,8 @@ void Client::OnAnswer(const wire::LockMessage& message) {
   const Pending& pending = requests_.at(owner->second.request);
   if (pending.sent_as != message.request) return;
   if (message.outcome == wire::LockOutcome::kGranted &&
-      pending.request.policy != wire::LockPolicy::kAwaitOwners) {
+      pending.request.policy != wire::LockPolicy::kAwaitOwners &&
+      pending.request.policy != wire::LockPolicy::kCheck) {
     for (const LockItem& item : pending.request.items) queues_.Hold(pending.owner, item);
   }
   Finish(owner->second.request, {.outcome = message.outcome,

@@ -5,6 +5,7 @@
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/query_exprs.h"
+#include "writer-node/binder/volatile_calls.h"
 #include "writer-node/catalog/sql_types.h"
 
 namespace borealis::binder {
@@ -146,7 +147,7 @@ ExprPtr Binder::BindFunction(const parser::FunctionCall& call, Scope* scope, Cla
   }
   ExprPtr out =
       Built(sql::BuildCall(name, std::move(args), {call.arg_names, call.variadic}), call.location);
-  if (out->function->volatility == sql::Volatility::kVolatile) ++volatile_calls_;
+  NoteVolatileCall(*this, *out->function);
   return out;
 }
 

@@ -125,8 +125,7 @@ std::vector<std::string> BindCopyQuery(Binder& binder, const parser::Statement& 
 
 sql::SqlResult<BoundCopyStmt> BindCopyStmt(const parser::CopyStmt& copy,
                                            const BindOptions& options) {
-  return Guard<BoundCopyStmt>(options, [&] {
-    Binder binder(options);
+  return GuardAndLock<BoundCopyStmt>(options, [&](Binder& binder) {
     BoundCopyStmt out;
     if (copy.query != nullptr) {
       out.options = BindCopyOptions(copy, BindCopyQuery(binder, *copy.query), nullptr);
@@ -134,12 +133,18 @@ sql::SqlResult<BoundCopyStmt> BindCopyStmt(const parser::CopyStmt& copy,
       parser::RelationName name = *copy.table;
       name.location = -1;
       const catalog::TablePtr table = binder.RequireTable(name);
+      binder.NoteLock(table, wire::LockKind::kAccessShare);
       CheckCopyRelation(*table, copy.from);
       out.options = BindCopyOptions(copy, CopiedColumns(copy, *table), table.get());
       if (copy.from) {
         out.options.keep_carriage_returns =
             options.catalog->database().oid == catalog::kDefaultDatabaseOid;
         BindCopyInsert(binder, copy, &out);
+        // COPY cannot start again, so it waits for the tables that it references before it reads.
+        for (const catalog::ConstraintDescriptor& constraint : table->constraints) {
+          if (const catalog::TablePtr parent = options.catalog->FindTable(constraint.ref_table))
+            binder.NoteLock(parent, wire::LockKind::kRowShare);
+        }
       } else {
         binder.BindStatement(*SelectForCopy(name, out.options.columns));
       }

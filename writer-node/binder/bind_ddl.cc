@@ -49,28 +49,15 @@ void ExposeTableColumns(Binder& binder, const catalog::TableDescriptor& table, S
   scope->relations.push_back(std::move(relation));
 }
 
-ExprPtr BindForUse(Binder& binder, const parser::Expr& expr, Scope* scope, RowExprUse use) {
-  try {
-    return binder.BindExpr(expr, scope, ClauseOfUse(use));
-  } catch (const BindFailure& failure) {
-    const std::string& message = failure.status.message();
-    const bool column =
-        message.starts_with("missing FROM-clause") ||
-        (failure.status.sqlstate() == "42703" && message.ends_with("does not exist"));
-    if (use != RowExprUse::kDefault || !column) throw;
-    Fail("0A000", "cannot use column reference in DEFAULT expression", failure.location);
-  }
-}
-
 ExprPtr ConvertToTarget(ExprPtr value, const RowExprTarget& target) {
   const int location = value->location;
-  auto converted = sql::CoerceForColumn(std::move(value), target.type, target.column);
-  if (converted.ok()) return std::move(converted).value();
-  if (converted.sqlstate() != "42804") Rethrow(std::move(converted.status()), location);
-  std::string message = converted.status().message();
-  const size_t at = message.find(" but expression is");
-  if (at != std::string::npos) message.insert(at + 4, " default");
-  Fail("42804", message, -1, converted.status().hint());
+  if (!sql::CanCoerce(value->type, target.type, sql::CastContext::kAssignment)) {
+    Fail("42804",
+         "column \"" + std::string(target.column) + "\" is of type " + sql::TypeName(target.type) +
+             " but default expression is of type " + sql::TypeName(value->type),
+         -1, "You will need to rewrite or cast the expression.");
+  }
+  return Check(sql::CoerceForColumn(std::move(value), target.type, target.column), location);
 }
 
 }  // namespace
@@ -109,7 +96,7 @@ sql::SqlResult<ExprPtr> BindRowExpr(const parser::Expr& expr, const RowExprTarge
     Binder binder(options);
     Scope scope(nullptr);
     if (target.table != nullptr) ExposeTableColumns(binder, *target.table, &scope);
-    ExprPtr value = BindForUse(binder, expr, &scope, target.use);
+    ExprPtr value = binder.BindExpr(expr, &scope, ClauseOfUse(target.use));
     sql::Visit(*value, [](const sql::Expr& node) {
       if (node.kind != sql::ExprKind::kParam) return true;
       Fail("42P02", "there is no parameter $" + std::to_string(node.slot + 1), node.location);
@@ -129,8 +116,7 @@ sql::SqlResult<ExprPtr> BindRowExpr(const parser::Expr& expr, const RowExprTarge
 
 sql::SqlResult<BoundView> BindViewDefinition(const parser::SelectStmt& query, int name_location,
                                              const BindOptions& options) {
-  return Guard<BoundView>(options, [&] {
-    Binder binder(options);
+  return GuardAndLock<BoundView>(options, [&](Binder& binder) {
     DefinedView defined = DefineView(binder, query, name_location);
     BoundView out;
     out.definition.sql = std::move(defined.definition);

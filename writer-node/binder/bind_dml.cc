@@ -129,6 +129,7 @@ std::unique_ptr<BoundModify> BindModify(Binder& binder, const parser::Statement&
   }
   const catalog::Oid role = out->view != nullptr ? out->view->table_role() : binder.check_as_;
   if (out->view != nullptr) std::exchange(out->view, nullptr)->Finish(out.get());
+  binder.NoteLock(out->table, wire::LockKind::kRowExclusive);
   ApplyPolicies(binder, out.get(), role);
   return out;
 }
@@ -139,6 +140,7 @@ std::unique_ptr<BoundModify> BindTarget(Binder& binder, ModifyKind kind,
   auto out = std::make_unique<BoundModify>();
   out->kind = kind;
   out->table = binder.RequireTable(name);
+  binder.NoteLock(out->table, wire::LockKind::kRowExclusive);
   out->alias = alias.empty() ? name.name : alias;
   CheckTargetKind(*out->table, kind, name.location);
   binder.NoteTable(out->table);

@@ -100,6 +100,8 @@ ExprPtr Binder::BindExpr(const parser::Expr& expr, Scope* scope, Clause clause) 
   }
   switch (expr.kind) {
     case ExprKind::kColumnRef:
+      if (clause == Clause::kDefault)
+        Fail("0A000", "cannot use column reference in DEFAULT expression", expr.location);
       return BindColumnRef(To<parser::ColumnRef>(expr), scope);
     case ExprKind::kParam:
       return BindParam(To<parser::ParamRef>(expr));

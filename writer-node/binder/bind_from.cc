@@ -69,6 +69,7 @@ void PinColumns(Binder& binder, const From& from, const catalog::PinnedRelation&
 
 void NoteRead(Binder& binder, const catalog::TablePtr& table, const From& from) {
   binder.NoteTable(table);
+  binder.NoteLock(table, wire::LockKind::kAccessShare);
   RelationRead& read = binder.reads_.emplace_back();
   read.table = table;
   read.role = binder.check_as_;
@@ -147,6 +148,7 @@ FromPtr BindFromTable(Binder& binder, const parser::FromTable& item, Scope* scop
     const catalog::TablePtr table = pinned != nullptr ? binder.catalog_.FindTableByOid(pinned->oid)
                                                       : binder.RequireTable(item.table);
     if (table == nullptr) Fail("42P01", "relation \"" + item.table.name + "\" does not exist");
+    binder.NoteLock(table, wire::LockKind::kAccessShare);
     if (table->kind == catalog::RelationKind::kComposite) {
       Fail("42809", "\"" + table->name + "\" is a composite type", item.location);
     }

@@ -72,7 +72,7 @@ class RowLocker {
       Fail("0A000", text_ + " cannot be applied to " + what, name->location);
     }
     if (nullable) Fail("0A000", text_ + " cannot be applied to the nullable side of an outer join");
-    if (from->view != nullptr) RequireUpdate(*from->view, *from);
+    if (from->view != nullptr) RequireUpdate(from->view, *from);
     if (from->kind == FromKind::kSubquery) {
       Lock(from->query.get(), nullptr);
     } else if (!from->table->is_virtual) {
@@ -82,8 +82,9 @@ class RowLocker {
     return true;
   }
 
-  void RequireUpdate(const catalog::TableDescriptor& table, const From& from) {
-    binder_.out_->privileges.push_back({table.oid, from.check_as, kNeedsUpdate});
+  void RequireUpdate(const catalog::TablePtr& table, const From& from) {
+    binder_.NoteLock(table, wire::LockKind::kRowShare);
+    binder_.out_->privileges.push_back({table->oid, from.check_as, kNeedsUpdate});
   }
 
   // Of several clauses for one table, the strongest lock and the least waiting count.
@@ -97,7 +98,7 @@ class RowLocker {
       lock.wait = std::max(lock.wait, clause_.wait);
       return;
     }
-    RequireUpdate(*from.table, from);
+    RequireUpdate(from.table, from);
     query->locks.push_back({from.columns[0].id, clause_.strength, clause_.wait});
   }
 

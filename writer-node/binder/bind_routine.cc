@@ -13,6 +13,7 @@
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/volatile_calls.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/sql_types.h"
 
@@ -257,7 +258,7 @@ std::vector<const sql::Function*> UserOverloads(Binder& binder, const parser::Fu
 void NoteCall(Binder& binder, const std::shared_ptr<const sql::Function>& function) {
   CodeUse& code = binder.out_->code;
   const bool is_volatile = function->volatility == sql::Volatility::kVolatile;
-  binder.volatile_calls_ += is_volatile ? 1 : 0;
+  NoteVolatileCall(binder, *function);
   code.runs |= function->body == CallUserFunction || sql::IsIndexCheck(*function);
   if (std::ranges::count(code.routines, function) > 0) return;
   code.routines.push_back(function);
@@ -350,7 +351,7 @@ ExprPtr BindUserCall(Binder& binder, const parser::FunctionCall& call, Scope* sc
   ExprPtr out = MakeRoutineCall(binder, resolved, std::move(args), call.location);
   if (out->routine != nullptr) return InlineIfSimple(binder, std::move(out));
   out->all = call.variadic && resolved.function->variadic;
-  if (resolved.function->volatility == sql::Volatility::kVolatile) ++binder.volatile_calls_;
+  NoteVolatileCall(binder, *resolved.function);
   return out;
 }
 

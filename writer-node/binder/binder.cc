@@ -133,6 +133,7 @@ void Binder::NoteType(sql::TypeOid type, int location) {
   if (type < catalog::kFirstUserOid) return;
   if (std::find(out_->types.begin(), out_->types.end(), type) == out_->types.end()) {
     out_->types.push_back(type);
+    AddRowTypeLock(catalog_, type, &locks_);
   }
   if (location >= 0 && view_ == nullptr && stored_expressions_ == 0) named_types_[location] = type;
 }
@@ -176,13 +177,13 @@ std::unique_ptr<Statement> Binder::Finish() {
   NoteReads();
   if (options_.of_cursor) AddCursorKeys(out_.get());  // they need no privilege
   out_->calls_volatile = volatile_calls_ > 0;
+  out_->locks = locks_;
   return std::move(out_);
 }
 
 sql::SqlResult<std::unique_ptr<Statement>> Bind(const parser::Statement& statement,
                                                 const BindOptions& options) {
-  return Guard<std::unique_ptr<Statement>>(options, [&] {
-    Binder binder(options);
+  return GuardAndLock<std::unique_ptr<Statement>>(options, [&](Binder& binder) {
     binder.BindStatement(statement);
     return binder.Finish();
   });

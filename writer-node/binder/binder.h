@@ -45,6 +45,9 @@ struct BindOptions {
   const std::vector<TableId>* restored_tables = nullptr;
   // Called for each expression. It may yield, and its error ends the binding. May be empty.
   std::function<sql::SqlStatus()> check_cancel = {};
+  // Gets the relations that a query has used before its result, or its error, is returned. Only
+  // what neither runs nor stores the query may leave it empty.
+  LockRelations lock_relations = {};
 };
 
 // SELECT, VALUES, INSERT, UPDATE, DELETE, MERGE. Parameters that nothing gives a type get text.

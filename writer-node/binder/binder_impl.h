@@ -256,6 +256,9 @@ class Binder {
 
   int NewColumn(const Query* owner, std::string text);
   void NoteTable(const catalog::TablePtr& table);
+  void NoteLock(const catalog::TablePtr& table, wire::LockKind mode) {
+    AddRelationLock(table, mode, &locks_);
+  }
 
   // Binds a WITH list, which may be empty. Returns the scope that shows it; the binder owns that.
   Scope* BindWith(const std::vector<parser::CommonTable>& with, Scope* outer);
@@ -275,6 +278,7 @@ class Binder {
   std::vector<sql::TypeOid> param_types_;
   int volatile_calls_ = 0;
   std::vector<RelationRead> reads_;
+  RelationLocks locks_;
   std::set<TableId> noted_tables_;  // those in Statement::tables
   std::map<TableId, std::shared_ptr<const Family>> families_;
   catalog::Oid check_as_ = 0;                   // the owner of the view that is being expanded

@@ -21,6 +21,7 @@
 #include "writer-node/binder/code_use.h"
 #include "writer-node/binder/cursor_key.h"
 #include "writer-node/binder/privileges.h"
+#include "writer-node/binder/relation_locks.h"
 
 namespace borealis::binder {
 
@@ -46,6 +47,7 @@ struct Statement {
   std::vector<NamedObject> names;
   catalog::SnapshotPtr catalog;  // what it was bound against
   std::vector<RequiredPrivilege> privileges;
+  RelationLocks locks;
   std::vector<sql::TypeOid> types;  // the user-defined types that it names
   // Every stored table it names, and those of foreign keys that its changes must look at.
   std::vector<catalog::TablePtr> tables;

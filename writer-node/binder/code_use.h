@@ -4,13 +4,18 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace borealis::binder {
 
+inline constexpr std::string_view kNextValName = "nextval";
+
 struct CodeUse {
   // It calls user-defined functions or fires triggers, which may run statements of their own.
   bool runs = false;
+  bool draws = false;        // it calls nextval()
+  bool has_effects = false;  // it calls another function that leaves a trace, such as a lock
   std::vector<uint32_t> volatile_routines;  // the OIDs of those of the functions that may write
   // Of the catalog that it was bound against. Any new or changed routine can change its meaning.
   uint64_t routines_digest = 0;

@@ -19,4 +19,14 @@ sql::SqlResult<T> Guard(const BindOptions& options, Fn&& fn) {
   }
 }
 
+// Does the same for a query, which `fn` binds with the binder that it is given. An error may follow
+// from a definition that is being changed, so it too is returned only once the locks are held.
+template <typename T, typename Fn>
+sql::SqlResult<T> GuardAndLock(const BindOptions& options, Fn&& fn) {
+  Binder binder(options);
+  sql::SqlResult<T> bound = Guard<T>(options, [&] { return fn(binder); });
+  if (options.lock_relations) SQL_RETURN_IF_ERROR(options.lock_relations(binder.locks_));
+  return bound;
+}
+
 }  // namespace borealis::binder

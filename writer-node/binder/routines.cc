@@ -228,7 +228,7 @@ sql::SqlResult<StandardBody> BindStandardBody(const std::string& source, BindOpt
   SQL_ASSIGN_OR_RETURN(const std::string text, parser::StatementsOfStandardBody(source));
   SQL_ASSIGN_OR_RETURN(const auto statements, parser::Parse(text));
   SQL_ASSIGN_OR_RETURN(const std::vector<parser::Token> tokens, parser::Scan(text));
-  return Guard<StandardBody>(options, [&] {
+  return GuardAndLock<StandardBody>(options, [&](Binder& all) {
     std::map<int, catalog::Oid> named;
     for (const parser::ParsedStatement& parsed : statements) {
       if (parsed.statement->kind > parser::StatementKind::kMerge)
@@ -236,6 +236,7 @@ sql::SqlResult<StandardBody> BindStandardBody(const std::string& source, BindOpt
       Binder binder(options);
       binder.defining_view_ = true;  // makes it record what each name means
       binder.BindStatement(*parsed.statement);
+      for (const RelationLock& lock : binder.locks_) all.NoteLock(lock.relation, lock.mode);
       named.merge(binder.named_types_);
       for (const NamedRelation& relation : binder.named_relations_)
         named[relation.location] = relation.oid;

@@ -49,13 +49,13 @@ bool HasWriteOnlyIndex(const TableDescriptor& table) {
 }
 
 Status UseDefinitionBesideBuild(txn::Txn* txn, const TableDescriptor& table, bool may_change) {
-  RETURN_IF_ERROR(txn->AddReadRange(
-      MarkerWithNumber(table.id, static_cast<uint8_t>(wire::LockKind::kTableShare)),
-      locks::DefinitionMarker(table.id, /*unlocked=*/false)));
+  RETURN_IF_ERROR(
+      txn->GuardRange(MarkerWithNumber(table.id, static_cast<uint8_t>(wire::LockKind::kTableShare)),
+                      locks::DefinitionMarker(table.id, /*unlocked=*/false)));
   RETURN_IF_ERROR(txn->AddRead(locks::DefinitionMarker(table.id, /*unlocked=*/true)));
   if (!may_change) return Status::Ok();
-  return txn->AddReadRange(FenceKey(table.id, table.schema_version + 1),
-                           wire::PrefixEnd(FencePrefix(table.id)));
+  return txn->GuardRange(FenceKey(table.id, table.schema_version + 1),
+                         wire::PrefixEnd(FencePrefix(table.id)));
 }
 
 }  // namespace

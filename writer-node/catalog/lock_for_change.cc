@@ -21,7 +21,7 @@ Status LockForChange(Catalog* catalog, txn::Txn* txn, TableId relation, wire::Lo
 }
 
 bool CatalogChangedDuringLock(const txn::Txn& txn) {
-  return txn.waits() && txn.failure() == txn::FailureKind::kStaleStatement && !txn.conflict();
+  return txn.failure() == txn::FailureKind::kStaleStatement && !txn.conflict();
 }
 
 }  // namespace borealis::catalog

@@ -51,7 +51,7 @@ SqlResult<txn::ScanSpec> ReadAllRows(Context& c, const TableDescriptor& table) {
   spec.end = wire::PrefixEnd(spec.start);
   if (!c.certifies_scans()) return spec;
   SQL_RETURN_IF_ERROR(c.Lock(table, LockKind::kTableShare));
-  SQL_RETURN_IF_ERROR(c.Translate(c.txn()->AddReadRange(spec.start, spec.end)));
+  SQL_RETURN_IF_ERROR(c.Translate(c.txn()->GuardRange(spec.start, spec.end)));
   return spec;
 }
 
@@ -86,7 +86,7 @@ class ForeignKeyValidator {
     if (c_.certifies_scans()) {
       SQL_RETURN_IF_ERROR(c_.Lock(parent_, LockKind::kTableShare));
       SQL_RETURN_IF_ERROR(
-          c_.Translate(c_.txn()->AddReadRange(codec_.prefix(), wire::PrefixEnd(codec_.prefix()))));
+          c_.Translate(c_.txn()->GuardRange(codec_.prefix(), wire::PrefixEnd(codec_.prefix()))));
     }
     for (const TablePtr& below : catalog::DescendantsOf(c_.catalog(), parent_)) {
       if (parent_.is_partitioned()) SQL_RETURN_IF_ERROR(ReadAllRows(c_, *below).status());
@@ -289,7 +289,8 @@ SqlStatus MoveIndexes(Context& c, TableDescriptor* table, const std::map<IndexId
 }
 
 SqlStatus RowLoader::Add(sql::Row row) {
-  row.resize(table_.columns.size());
+  if (row.size() + 1 == table_.columns.size() && table_.columns.back().hidden) row.emplace_back();
+  SQL_RETURN_IF_ERROR(shape_.Check(row));
   for (size_t i = 0; i < row.size(); ++i) {
     const ColumnDescriptor& column = table_.columns[i];
     if (!row[i].is_null() || !column.not_null) continue;

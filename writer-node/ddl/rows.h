@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "writer-node/catalog/row_keys.h"
+#include "writer-node/catalog/row_shape.h"
 #include "writer-node/ddl/context.h"
 
 namespace borealis::ddl {
@@ -41,9 +42,11 @@ SqlStatus MoveIndexes(Context& c, TableDescriptor* table, const std::map<IndexId
 // Writes rows into a table whose indexes no other transaction can see yet. Borrows its arguments.
 class RowLoader {
  public:
-  RowLoader(Context& c, const TableDescriptor& table) : c_(c), table_(table), codec_(table) {}
+  RowLoader(Context& c, const TableDescriptor& table)
+      : c_(c), table_(table), codec_(table), shape_(table) {}
 
-  // Checks NOT NULL and the primary key. Supplies the hidden row id if `row` lacks it.
+  // Checks the row's shape, NOT NULL and the primary key. Supplies the hidden row id if `row`
+  // lacks it.
   SqlStatus Add(sql::Row row);
   // Builds the secondary indexes.
   SqlStatus Finish();
@@ -52,6 +55,7 @@ class RowLoader {
   Context& c_;
   const TableDescriptor& table_;
   const catalog::TableCodec codec_;
+  const catalog::RowShape shape_;
 };
 
 // The new values of columns, as expressions over the old row.

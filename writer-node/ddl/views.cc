@@ -92,8 +92,8 @@ SqlResult<uint64_t> LoadQuery(Context& c, const TableDescriptor& table,
   uint64_t rows = 0;
   SQL_RETURN_IF_ERROR(c.host().RunQuery(query, text, table.owner, [&](const sql::Row& row) {
     ++rows;
-    if (feed != nullptr) SQL_RETURN_IF_ERROR(c.Translate(recorder.Add(*feed, {}, row)));
-    return loader.Add(row);
+    SQL_RETURN_IF_ERROR(loader.Add(row));
+    return feed != nullptr ? c.Translate(recorder.Add(*feed, {}, row)) : SqlStatus();
   }));
   SQL_RETURN_IF_ERROR(c.Translate(recorder.Flush()));
   SQL_RETURN_IF_ERROR(loader.Finish());

@@ -9,7 +9,7 @@
 namespace borealis::executor {
 
 BeforeImages::BeforeImages(ExecState* state)
-    : state_(state), hides_own_(state->plan.modifying_ctes) {
+    : state_(state), snapshot_(state->txn().snapshot()), hides_own_(state->plan.modifying_ctes) {
   state_->context.code->readers.push_back(this);
 }
 
@@ -42,7 +42,7 @@ SqlStatus BeforeImages::Note(const Bytes& key, bool own) {
   if (!own) image.written_at = ++clock_;
   if (!first) return {};
   if (hides_) {
-    auto value = state_->txn().Get(key);
+    auto value = state_->txn().GetAt(snapshot_, key);
     if (!value.ok()) return state_->TxnError(value.status());
     image.value = *std::move(value);
     image.saved = true;

@@ -60,6 +60,7 @@ class BeforeImages {
   sql::SqlStatus Note(const Bytes& key, bool own);
 
   ExecState* const state_;
+  const Version snapshot_;  // of its scans
   std::map<Bytes, Image, std::less<>> images_;
   bool hides_ = true;
   bool hides_own_;

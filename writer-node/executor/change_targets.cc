@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <numeric>
 
-#include "writer-node/catalog/definition_fence.h"
 #include "writer-node/executor/constraint_errors.h"
+#include "writer-node/executor/reached_tables.h"
 
 namespace borealis::executor {
 namespace {
@@ -24,23 +24,6 @@ SqlStatus NoPartitionFor(const ExecState& state, const catalog::TableDescriptor&
   }
   return std::move(error).WithDetail("Partition key of the failing row contains (" + names +
                                      ") = (" + values + ").");
-}
-
-// Locks a member, and makes the commit fail if its definition changes. Whatever changes the rows
-// that a partition may hold, or where they are stored, changes its definition. That is certified
-// from the transaction's present snapshot on, which may be newer than the plan: COPY moves it.
-SqlStatus UseMemberForChange(ExecState* state, const catalog::TablePtr& table) {
-  txn::Txn& txn = state->txn();
-  SQL_RETURN_IF_ERROR(
-      state->TxnError(txn.LockReachedTable(table->id, wire::LockKind::kRowExclusive)));
-  SQL_RETURN_IF_ERROR(state->TxnError(catalog::UseDefinition(&txn, *table, /*may_change=*/true)));
-  const Result<catalog::SnapshotPtr> catalog = state->context.catalog->ForTxn(&txn);
-  if (!catalog.ok()) return state->TxnError(catalog.status());
-  const catalog::TablePtr now = (*catalog)->ForDatabase(table->database)->FindTable(table->id);
-  if (now == table || (now != nullptr && *now == *table)) return {};
-  return SqlStatus("40001", "could not serialize access due to concurrent update")
-      .WithDetail("The definition of table \"" + table->name + "\" has changed.")
-      .WithHint("Run the transaction again.");
 }
 
 }  // namespace
@@ -75,7 +58,9 @@ SqlResult<ChangeTarget*> ChangeTargets::Open(size_t member) {
   if (member == 0) return &named_;
   if (const auto known = others_.find(member); known != others_.end()) return &known->second;
   const binder::FamilyMember& of_family = rules_.family->members[member];
-  SQL_RETURN_IF_ERROR(UseMemberForChange(state_, of_family.table));
+  SQL_RETURN_IF_ERROR(state_->WithLocks([&] {
+    return ReachTable(state_, *of_family.table, wire::LockKind::kRowExclusive, /*may_change=*/true);
+  }));
   ChangeTarget& target =
       others_.try_emplace(member, state_, all_rules_, of_family.table->id, update_depth_)
           .first->second;
@@ -120,13 +105,6 @@ SqlStatus ChangeTargets::Begin(uint32_t events) {
     events_ |= catalog::kTriggerOnInsert | catalog::kTriggerOnDelete;
   }
   return named_.triggers.Begin(events);
-}
-
-bool ChangeTargets::HasTriggers() const {
-  if (rules_.family == nullptr || !rules_.triggers.empty()) return !rules_.triggers.empty();
-  return std::ranges::any_of(rules_.family->members, [this](const binder::FamilyMember& member) {
-    return !member.table->is_partitioned() && !all_rules_.at(member.table->id).triggers.empty();
-  });
 }
 
 bool ChangeTargets::RunsStatementsBeforeRows() const {
@@ -283,6 +261,20 @@ SqlStatus ChangeTargets::Queue(PlacedChange change) {
     }
   }
   return queue_->Append(std::move(change.rows));
+}
+
+SqlStatus ChangeTargets::LockQueued() {
+  if (queue_ == nullptr) return {};
+  return VisitQueue(*queue_, [this](std::span<PlacedChange> batch) -> SqlStatus {
+    for (const PlacedChange& change : batch) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      const TableWriter& writer = change.from->writer;
+      const Bytes key = writer.codec().PrimaryKey(change.rows.before.data());
+      SQL_RETURN_IF_ERROR(
+          state_->TxnError(state_->txn().Lock(key, writer.LockFor(change.rows)).status()));
+    }
+    return {};
+  });
 }
 
 SqlStatus ChangeTargets::VisitQueue(const ChangeList& queue, const BatchVisitor& visit) {

@@ -65,7 +65,6 @@ class ChangeTargets {
 
   // Fires the BEFORE STATEMENT triggers of the named table. Those of the others never fire.
   SqlStatus Begin(uint32_t events);
-  bool HasTriggers() const;
   // Returns whether a trigger that fires before a row is changed can read or write rows.
   bool RunsStatementsBeforeRows() const;
 
@@ -84,6 +83,9 @@ class ChangeTargets {
 
   // Keeps a change for later, in bounded memory.
   SqlStatus Queue(PlacedChange change);
+  // Locks the old rows of the queued changes, which must all have one and stay in their tables.
+  SqlStatus LockQueued();
+  void DropQueued() { queue_ = nullptr; }
   // Visits the queued changes, and leaves the queue empty for others.
   SqlStatus TakeQueued(const BatchVisitor& visit);
   // Writes them, after CheckUnchanged() if `unchanged_since` is given.

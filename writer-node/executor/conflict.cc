@@ -161,7 +161,7 @@ sql::SqlStatus FromTxn(const Status& status, const txn::Txn& txn,
       return Deadlock(txn, snapshot);
     case txn::FailureKind::kLockNotAvailable:
       return SqlStatus("55P03",
-                       txn.conflict() && status.message().ends_with("relation")
+                       txn.conflict() && txn.conflict()->refused
                            ? status.message() + " " + LockedTableName(*txn.conflict(), snapshot)
                            : status.message());
     case txn::FailureKind::kTooLarge:

@@ -1,10 +1,11 @@
-// The top of an execution: streaming for what only reads, run-to-the-end with its two reasons to
-// run again for what changes or locks rows.
+// The top of an execution: streaming for what only reads, run-to-the-end for what changes or locks
+// rows, and the one loop that runs a statement again.
 #include "common/env/loop_lock.h"
 #include "writer-node/catalog/definition_fence.h"
 #include "writer-node/executor/before_images.h"
 #include "writer-node/executor/code_host.h"
 #include "writer-node/executor/dml.h"
+#include "writer-node/executor/plan_source.h"
 #include "writer-node/executor/point_keys.h"
 #include "writer-node/executor/shortcuts.h"
 #include "writer-node/executor/spool.h"
@@ -54,94 +55,119 @@ bool RejectsGivenRow(const planner::Plan& plan, const SqlStatus& status) {
           insert.child->kind == planner::NodeKind::kValues);
 }
 
+class FixedPlan final : public PlanSource {
+ public:
+  explicit FixedPlan(Choice choice) : choice_(std::move(choice)) {}
+  SqlResult<Choice> Choose() override { return choice_; }
+  SqlResult<bool> IsOutdated(const SqlStatus&, bool) override { return false; }
+
+ private:
+  const Choice choice_;
+};
+
+// What follows a turn.
+struct Turn {
+  enum Kind : uint8_t {
+    kAnswer,     // with `status`
+    kOvertaken,  // it was undone, and another transaction got through
+    kWaited,     // the same after a wait in a queue, which is fair, so it need never give up
+  };
+  Kind kind = kAnswer;
+  SqlStatus status = {};
+};
+
+SqlStatus OvertakenTooOften() {
+  return SqlStatus("40001", "could not serialize access due to concurrent update")
+      .WithDetail("The statement was overtaken by other transactions " + std::to_string(kTurnsMax) +
+                  " times.")
+      .WithHint("Run the transaction again.");
+}
+
 }  // namespace
 
 struct Execution::Impl {
   Impl(planner::PlanRef p, const ExecContext& context)
       : plan(std::move(p)), state(*plan, context) {}
 
-  SqlStatus Start() {
-    if (plan->read_only) {
-      const txn::Shortcut shortcut = ShortcutFor(*plan, state.context);
-      state.txn().BeginStatement({.shortcut = shortcut});
-      SQL_RETURN_IF_ERROR(RecordTables());
-      SQL_RETURN_IF_ERROR(PrepareForCode());
-      root = Build(&state, *plan->root);
-      SqlStatus opened = root->Open();
-      if (shortcut == txn::Shortcut::kNone || !state.txn().active()) return opened;
-      const Status ended = state.txn().EndShortcut().status();
-      return opened.ok() ? state.TxnError(ended) : opened;
-    }
-    savepoint = state.txn().SetSavepoint();
-    SqlStatus status = RunWithTurns();
-    state.before_images = nullptr;
-    if (!status.ok()) {
-      rows.Clear();
-      state.rows_affected = 0;
-      if (state.txn().active()) state.txn().RollbackTo(savepoint);
-    }
-    return status;
+  void Begin() {
+    txn::Txn& txn = state.txn();
+    savepoint = txn.SetSavepoint();
+    shortcut = ShortcutFor(*plan, state.context);
+    if (plan->read_only) return txn.BeginStatement({.shortcut = shortcut});
+    // A local start certifies what was read, so FOR KEY SHARE would lose to any update.
+    const bool locks_only = txn.waits() && plan->command == planner::CommandKind::kSelect;
+    start_local =
+        state.context.auto_commit && plan->point_access_only && AnswerTells() && !locks_only;
+    txn.BeginStatement(
+        {.start_local = start_local, .shortcut = shortcut, .begun = state.context.begun});
+    // A value that was drawn before a wait must not be used after it.
+    state.restart_scope = &scope.emplace(&txn, state.context.auto_commit, /*redraws=*/!plan->acts);
   }
 
-  // Runs until the statement stands on a snapshot that it may answer from.
-  SqlStatus RunWithTurns() {
-    // Whether the items of a WITH, or code, have written does not show in the statement's answer.
-    const bool answer_tells = !plan->modifying_ctes && !plan->code.runs;
-    // A local start certifies what was read, so FOR KEY SHARE would lose to any update.
-    const bool locks_only =
-        state.txn().waits() && !plan->read_only && plan->command == planner::CommandKind::kSelect;
-    start_local =
-        state.context.auto_commit && plan->point_access_only && answer_tells && !locks_only;
-    const txn::Shortcut shortcut = ShortcutFor(*plan, state.context);
-    state.txn().BeginStatement(
-        {.start_local = start_local, .shortcut = shortcut, .begun = state.context.begun});
-    txn::RestartScope scope(&state.txn(), state.context.auto_commit);
-    for (int turn = 0; turn < kTurnsMax; turn++) {
-      scope.BeginTurn();
-      SqlStatus status = AwaitLocks(&scope, RunOnce());
-      if (state.txn().failure() == txn::FailureKind::kStaleStatement && !status.ok()) {
-        // A new snapshot also in repeatable read: the old one is this statement's own.
-        state.txn().RestartStatement();
-        // Lock queues are fair, so a statement that waits in them need not give up.
-        if (state.txn().waits()) --turn;
-        continue;
-      }
-      const bool nothing = answer_tells && state.rows_affected == 0 && rows.empty();
-      // What SKIP LOCKED left out may have changed in a way that still fits. It is looked at again
-      // only before "nothing" is answered: where many take from one queue, some row has always just
-      // changed.
-      if (status.ok() && nothing && state.txn().skipped_changed() && turn + 1 < kTurnsMax) {
-        state.txn().RestartStatement();
-        continue;
-      }
-      // An error of the transaction itself (conflict, deadlock, no quorum) needs no better
-      // snapshot; an error or an emptiness that follows from what was read does.
-      bool from_reads = status.ok() ? nothing : state.txn().failure() == txn::FailureKind::kNone;
-      if (status.ok() && !nothing && shortcut != txn::Shortcut::kNone) {
-        const Result<bool> proven =
-            state.txn().EndShortcut(FollowedIndex(*plan, state.rows_affected));
-        if (!proven.ok()) return state.TxnError(proven.status());
-        from_reads = !*proven;
-      }
-      if (!from_reads || !state.txn().active()) return status;
-      auto check = state.txn().EnsureStrong();
-      if (!check.ok()) return state.TxnError(check.status());
-      if (*check == txn::Txn::StrongCheck::kStands) return nothing ? Settle(status) : status;
-      // The caller still checks the plan against the catalog at the strong snapshot.
-      if (RejectsGivenRow(*plan, status)) return status;
+  void End(const SqlStatus& status) {
+    if (plan->read_only) return;
+    state.restart_scope = nullptr;
+    scope.reset();
+    state.before_images = nullptr;
+    if (!status.ok() && state.txn().active()) state.txn().RollbackTo(savepoint);
+  }
+
+  // Whether the items of a WITH, or code, have written does not show in the statement's answer.
+  bool AnswerTells() const { return !plan->modifying_ctes && !plan->acts; }
+
+  SqlStatus OpenQuery() {
+    SQL_RETURN_IF_ERROR(RecordTables());
+    SQL_RETURN_IF_ERROR(PrepareForEffects());
+    root = Build(&state, *plan->root);
+    SqlStatus opened = root->Open();
+    if (shortcut == txn::Shortcut::kNone || !state.txn().active()) return opened;
+    const Status ended = state.txn().EndShortcut().status();
+    return opened.ok() ? state.TxnError(ended) : opened;
+  }
+
+  // Answers only if the statement stands on a snapshot that it may answer from.
+  Turn RunTurn(bool is_last) {
+    if (plan->read_only) return {Turn::kAnswer, OpenQuery()};
+    txn::Txn& txn = state.txn();
+    scope->BeginTurn();
+    const SqlStatus status = AwaitLocks(RunOnce());
+    if (state.plan_outdated) return {Turn::kAnswer, status};
+    if (txn.failure() == txn::FailureKind::kStaleStatement && !status.ok()) {
+      // A new snapshot also in repeatable read: the old one is this statement's own.
+      txn.RestartStatement();
+      return {txn.waits() ? Turn::kWaited : Turn::kOvertaken};
     }
-    return SqlStatus("40001", "could not serialize access due to concurrent update")
-        .WithDetail("The statement was overtaken by other transactions " +
-                    std::to_string(kTurnsMax) + " times.")
-        .WithHint("Run the transaction again.");
+    const bool nothing = AnswerTells() && state.rows_affected == 0 && rows.empty();
+    // What SKIP LOCKED left out may have changed in a way that still fits. It is looked at again
+    // only before "nothing" is answered: where many take from one queue, some row has always just
+    // changed.
+    if (status.ok() && nothing && txn.skipped_changed() && !is_last) {
+      txn.RestartStatement();
+      return {Turn::kOvertaken};
+    }
+    // An error of the transaction itself (conflict, deadlock, no quorum) needs no better
+    // snapshot; an error or an emptiness that follows from what was read does.
+    bool from_reads = status.ok() ? nothing : txn.failure() == txn::FailureKind::kNone;
+    if (status.ok() && !nothing && shortcut != txn::Shortcut::kNone) {
+      const Result<bool> proven = txn.EndShortcut(FollowedIndex(*plan, state.rows_affected));
+      if (!proven.ok()) return {Turn::kAnswer, state.TxnError(proven.status())};
+      from_reads = !*proven;
+    }
+    if (!from_reads || !txn.active()) return {Turn::kAnswer, status};
+    auto check = txn.EnsureStrong();
+    if (!check.ok()) return {Turn::kAnswer, state.TxnError(check.status())};
+    if (*check == txn::Txn::StrongCheck::kStands)
+      return {Turn::kAnswer, nothing ? Settle(status) : status};
+    // The caller still checks the plan against the catalog at the strong snapshot.
+    return {RejectsGivenRow(*plan, status) ? Turn::kAnswer : Turn::kOvertaken, status};
   }
 
   // An error that follows from what was read stands only once the rows are locked and unchanged.
-  SqlStatus AwaitLocks(txn::RestartScope* scope, SqlStatus status) {
+  SqlStatus AwaitLocks(SqlStatus status) {
     const bool interrupted = !status.ok() && status.sqlstate().starts_with("57");
     if (interrupted || state.txn().failure() != txn::FailureKind::kNone) return status;
-    const Status settled = scope->Settle();
-    return settled.ok() ? status : state.TxnError(settled);
+    const SqlStatus settled = state.SettleLocks();
+    return settled.ok() ? status : settled;
   }
 
   // A statement that found nothing to do leaves nothing behind that would have to be certified.
@@ -157,8 +183,9 @@ struct Execution::Impl {
     const bool all = state.txn().RecordsReads();
     if (plan->read_only && !all) return {};
     for (const catalog::TablePtr& table : all ? plan->dependencies : plan->accessed) {
-      const bool may_change = plan->modifying_ctes || (MainDmlNode(*plan) != nullptr &&
-                                                       MainDmlNode(*plan)->table->id == table->id);
+      const bool may_change = std::ranges::any_of(plan->locks, [&table](const auto& lock) {
+        return lock.relation->id == table->id && lock.mode == wire::LockKind::kRowExclusive;
+      });
       Status status = catalog::UseDefinition(&state.txn(), *table, may_change);
       if (!status.ok()) return state.TxnError(status);
     }
@@ -166,13 +193,17 @@ struct Execution::Impl {
   }
 
   // Gets a turn ready to run functions and triggers. It takes back the notices of the turn before.
-  SqlStatus PrepareForCode() {
-    if (!plan->code.runs) return {};
+  SqlStatus PrepareForEffects() {
+    if (!plan->code.runs && !plan->acts) return {};
     CodeHost* code = state.context.code;
-    if (code == nullptr) return sql::FeatureNotSupported("running a function or trigger here");
+    if (code == nullptr) {
+      return plan->code.runs ? sql::FeatureNotSupported("running a function or trigger here")
+                             : state.TxnError(state.txn().EnsureSnapshot().status());
+    }
     if (notice_mark) code->RetractNotices(*notice_mark);
     notice_mark = code->NoticeMark();
     SQL_RETURN_IF_ERROR(code->BeforeCode(*plan));
+    if (!plan->code.runs) return {};
     state.before_images = std::make_shared<BeforeImages>(&state);
     return {};
   }
@@ -194,7 +225,7 @@ struct Execution::Impl {
         if (!locked.ok()) return state.TxnError(locked.status());
       }
     }
-    SQL_RETURN_IF_ERROR(PrepareForCode());
+    SQL_RETURN_IF_ERROR(PrepareForEffects());
     root = Build(&state, *plan->root);
     SQL_RETURN_IF_ERROR(root->Open());
     Row row;
@@ -208,6 +239,8 @@ struct Execution::Impl {
   planner::PlanRef plan;
   std::optional<uint64_t> notice_mark;
   bool start_local = false;
+  txn::Shortcut shortcut = txn::Shortcut::kNone;
+  std::optional<txn::RestartScope> scope;
   ExecState state;
   OperatorPtr root;
   txn::Savepoint savepoint = 0;
@@ -221,9 +254,36 @@ Execution::~Execution() {
 
 SqlResult<std::unique_ptr<Execution>> Execution::Start(planner::PlanRef plan,
                                                        const ExecContext& context) {
-  auto impl = std::make_unique<Impl>(std::move(plan), context);
-  SQL_RETURN_IF_ERROR(impl->Start());
-  return std::unique_ptr<Execution>(new Execution(std::move(impl)));
+  FixedPlan source({std::move(plan), context});
+  return Start(&source);
+}
+
+SqlResult<std::unique_ptr<Execution>> Execution::Start(PlanSource* source) {
+  std::unique_ptr<Impl> impl;
+  for (int overtaken = 0; overtaken < kTurnsMax;) {
+    if (impl == nullptr) {
+      SQL_ASSIGN_OR_RETURN(PlanSource::Choice choice, source->Choose());
+      impl = std::make_unique<Impl>(std::move(choice.plan), choice.context);
+      impl->Begin();
+    }
+    const Turn turn = impl->RunTurn(/*is_last=*/overtaken + 1 == kTurnsMax);
+    if (turn.kind == Turn::kOvertaken) ++overtaken;
+    if (turn.kind != Turn::kAnswer) continue;
+    impl->End(turn.status);
+    SQL_ASSIGN_OR_RETURN(const bool outdated,
+                         source->IsOutdated(turn.status, impl->state.plan_outdated));
+    if (!outdated) {
+      SQL_RETURN_IF_ERROR(turn.status);
+      return std::unique_ptr<Execution>(new Execution(std::move(impl)));
+    }
+    txn::Txn& txn = impl->state.txn();
+    const txn::Savepoint savepoint = impl->savepoint;
+    impl = nullptr;
+    txn.RollbackTo(savepoint);
+    ++overtaken;
+  }
+  if (impl != nullptr) impl->End(OvertakenTooOften());
+  return OvertakenTooOften();
 }
 
 SqlResult<bool> Execution::Next(Row* row) {

@@ -13,7 +13,8 @@
 //     zero rows or an error that follows from a read;
 //   - in read committed, a statement that waited for a row which then changed runs on a newer
 //   snapshot.
-// Both end after a bounded number of turns.
+// Both end after a bounded number of turns. Neither applies to a statement whose effects would show
+// that it has run twice (row_follower.h).
 //
 // A failed execution leaves the transaction as the statement found it: its writes are undone by
 // savepoint.
@@ -40,7 +41,8 @@ struct Profile;
 
 namespace borealis::executor {
 
-class CodeHost;  // code_host.h
+class CodeHost;    // code_host.h
+class PlanSource;  // plan_source.h
 
 // What an execution borrows from its session, for its whole life.
 struct ExecContext {
@@ -70,6 +72,8 @@ class Execution {
   // 40001, 40P01, 23505 and all other errors of statements. Calls BeginStatement.
   static sql::SqlResult<std::unique_ptr<Execution>> Start(planner::PlanRef plan,
                                                           const ExecContext& context);
+  // Does the same, and starts again with another plan for as long as the last one is outdated.
+  static sql::SqlResult<std::unique_ptr<Execution>> Start(PlanSource* source);
   ~Execution();
   Execution(const Execution&) = delete;
   Execution& operator=(const Execution&) = delete;

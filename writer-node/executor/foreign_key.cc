@@ -5,19 +5,19 @@
 #include <set>
 #include <unordered_map>
 
-#include "writer-node/catalog/definition_fence.h"
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/reference_key.h"
 #include "writer-node/executor/constraint_errors.h"
+#include "writer-node/executor/reached_tables.h"
 
 namespace borealis::executor {
 namespace {
 
-Status UseReachedTable(txn::Txn* txn, const catalog::TableDescriptor& table, bool may_change) {
-  RETURN_IF_ERROR(txn->LockReachedTable(
-      table.id, may_change ? wire::LockKind::kRowExclusive : wire::LockKind::kRowShare));
-  return catalog::UseDefinition(txn, table, may_change);
+SqlStatus ReachOtherSide(ExecState* state, const catalog::TableDescriptor& table, bool may_change) {
+  return ReachTable(state, table,
+                    may_change ? wire::LockKind::kRowExclusive : wire::LockKind::kRowShare,
+                    may_change);
 }
 
 bool HasNullValue(const Row& values) {
@@ -43,8 +43,13 @@ Row ColumnValues(const catalog::TableDescriptor& table, const std::vector<Column
 
 ForeignKey::ForeignKey(ExecState* state, const catalog::TablePtr& child,
                        const catalog::TablePtr& parent,
-                       const catalog::ConstraintDescriptor& constraint)
-    : state_(state), child_(child), parent_(parent), constraint_(constraint) {
+                       const catalog::ConstraintDescriptor& constraint,
+                       const catalog::CatalogSnapshot* catalog)
+    : state_(state),
+      child_(child),
+      parent_(parent),
+      constraint_(constraint),
+      catalog_(catalog != nullptr ? *catalog : *state->context.snapshot) {
   for (size_t i = 0; i < constraint.columns.size(); ++i) {
     child_types_.push_back(child->FindColumn(constraint.columns[i])->type());
     parent_types_.push_back(parent->FindColumn(constraint.ref_columns[i])->type());
@@ -63,7 +68,7 @@ std::optional<Bytes> ForeignKey::ParentKey(Side side, const Row& values,
   }
   std::optional<catalog::IndexRef> index = catalog::IndexRef{parent_, constraint_.index};
   if (parent_->is_partitioned()) {
-    index = catalog::RouteReference(*state_->context.snapshot, *parent_, constraint_, converted);
+    index = catalog::RouteReference(catalog_, *parent_, constraint_, converted);
     if (!index) return std::nullopt;
   }
   for (const catalog::IndexColumn& part : parent_->FindIndex(constraint_.index)->columns) {
@@ -129,7 +134,7 @@ std::vector<KeyRange> ForeignKey::RangesOf(const catalog::IndexDescriptor& index
 SqlStatus ForeignKey::ForEachChild(Side side, const std::vector<Row>& keys, bool whole_rows,
                                    const ChildVisitor& visit) const {
   if (keys.empty()) return {};
-  SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&state_->txn(), *child_, whole_rows)));
+  SQL_RETURN_IF_ERROR(ReachOtherSide(state_, *child_, whole_rows));
   std::unordered_map<Bytes, size_t> wanted;
   for (size_t i = 0; i < keys.size(); ++i) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
@@ -138,12 +143,12 @@ SqlStatus ForeignKey::ForEachChild(Side side, const std::vector<Row>& keys, bool
   if (!child_->is_partitioned())
     return VisitChildren(side, keys, wanted, whole_rows, visit).status();
 
-  for (const catalog::TablePtr& leaf : catalog::LeavesOf(*state_->context.snapshot, child_)) {
-    SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&state_->txn(), *leaf, whole_rows)));
+  for (const catalog::TablePtr& leaf : catalog::LeavesOf(catalog_, child_)) {
+    SQL_RETURN_IF_ERROR(ReachOtherSide(state_, *leaf, whole_rows));
     catalog::ConstraintDescriptor own = constraint_;
     own.columns = catalog::SameColumnsIn(*child_, constraint_.columns, *leaf);
     SQL_ASSIGN_OR_RETURN(const bool go_on,
-                         ForeignKey(state_, leaf, parent_, own)
+                         ForeignKey(state_, leaf, parent_, own, &catalog_)
                              .VisitChildren(side, keys, wanted, whole_rows, visit));
     if (!go_on) break;
   }
@@ -159,6 +164,8 @@ SqlResult<bool> ForeignKey::VisitChildren(Side side, const std::vector<Row>& key
   for (const ColumnId id : constraint_.columns) {
     access.needed[static_cast<size_t>(child_->ColumnPosition(id))] = true;
   }
+  for (const int position : state_->codec(child_).primary().positions())
+    access.needed[static_cast<size_t>(position)] = true;
   const RowReader reader(state_, access);
   const catalog::IndexDescriptor* index = FindChildIndex(side);
   const catalog::IndexCodec& codec =
@@ -183,13 +190,24 @@ SqlResult<bool> ForeignKey::VisitChildren(Side side, const std::vector<Row>& key
 
 SqlResult<std::optional<size_t>> ForeignKey::FirstReferenced(Side side,
                                                              const std::vector<Row>& keys) const {
-  std::optional<size_t> first;
-  SQL_RETURN_IF_ERROR(
-      ForEachChild(side, keys, false, [&first](size_t key, catalog::Oid, const Row&) {
-        first = key;
-        return SqlResult<bool>(false);
-      }));
-  return first;
+  txn::Txn& txn = state_->txn();
+  for (;;) {
+    std::optional<size_t> first;
+    Bytes child_key;
+    const auto take = [&](size_t key, catalog::Oid oid, const Row& row) -> SqlResult<bool> {
+      first = key;
+      const catalog::TablePtr table = oid == child_->oid ? child_ : catalog_.FindTableByOid(oid);
+      child_key = state_->codec(table).PrimaryKey(row.data());
+      return false;
+    };
+    SQL_RETURN_IF_ERROR(ForEachChild(side, keys, false, take));
+    if (!first || !txn.waits()) return first;
+    // Another transaction may be deleting the child, or may have done so since the snapshot.
+    const Version looked_at = txn.snapshot();
+    SQL_RETURN_IF_ERROR(state_->TxnError(txn.Lock(child_key, txn::AccessKind::kKeyShare).status()));
+    SQL_RETURN_IF_ERROR(state_->SettleLocks());
+    if (txn.snapshot() == looked_at) return first;
+  }
 }
 
 std::string ForeignKey::DescribeValues(Side side, const Row& values) const {
@@ -216,21 +234,79 @@ SqlStatus ForeignKey::MissingParent(const Row& reference) const {
                             parent_->name + "\".");
 }
 
+SqlResult<const catalog::CatalogSnapshot*> ForeignKey::LockToRead(
+    const catalog::TableDescriptor& table) const {
+  return ReachTableOrRenew(state_, table, wire::LockKind::kRowShare, /*may_change=*/false);
+}
+
+SqlResult<const catalog::CatalogSnapshot*> ForeignKey::LockChildrenToRead() const {
+  SQL_ASSIGN_OR_RETURN(const catalog::CatalogSnapshot* newer, LockToRead(*child_));
+  if (newer != nullptr || !child_->is_partitioned()) return newer;
+  for (const catalog::TablePtr& leaf : catalog::LeavesOf(catalog_, child_)) {
+    SQL_ASSIGN_OR_RETURN(newer, LockToRead(*leaf));
+    if (newer != nullptr) break;
+  }
+  return newer;
+}
+
+// The tuples keep their meaning: they have the types of the table that the statement has changed,
+// and its lock has kept that table as it was.
+SqlStatus ForeignKey::CheckAsDefinedIn(const catalog::CatalogSnapshot& newer,
+                                       const Check& check) const {
+  const catalog::TablePtr child = newer.FindTable(child_->id);
+  const catalog::TablePtr parent = newer.FindTable(parent_->id);
+  if (child == nullptr || parent == nullptr) return DefinitionHasChanged(state_, *child_);
+  const auto constraint =
+      std::ranges::find(child->constraints, constraint_.oid, &catalog::ConstraintDescriptor::oid);
+  if (constraint == child->constraints.end()) return DefinitionHasChanged(state_, *child_);
+  return check(ForeignKey(state_, child, parent, *constraint, &newer));
+}
+
+// The entry's lock makes the key hold. The row's is what SELECT FOR UPDATE meets, and comes first:
+// its holder may go on to remove the entry.
+SqlStatus ForeignKey::LockRowsBehind(const std::vector<Bytes>& entries,
+                                     const std::vector<catalog::TablePtr>& tables) const {
+  txn::Txn& txn = state_->txn();
+  const auto values = txn.GetEntriesToLock(entries);
+  if (!values.ok()) return state_->TxnError(values.status());
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const std::optional<Bytes>& value = (*values)[i];
+    if (!value) continue;
+    const catalog::TableCodec& codec = state_->codec(tables[i]);
+    const catalog::IndexCodec& index = codec.index(wire::ParseKeyPrefix(entries[i])->index);
+    SQL_ASSIGN_OR_RETURN_BASE(const Bytes row, codec.RowKeyOf(index, entries[i], *value));
+    SQL_RETURN_IF_ERROR(state_->TxnError(txn.Lock(row, txn::AccessKind::kKeyShare).status()));
+  }
+  return {};
+}
+
 SqlStatus ForeignKey::CheckReferences(const std::vector<Row>& references,
                                       bool rows_may_be_gone) const {
   txn::Txn& txn = state_->txn();
-  SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&txn, *parent_, /*may_change=*/false)));
+  const auto again = [&](const ForeignKey& key) {
+    return key.CheckReferences(references, rows_may_be_gone);
+  };
+  SQL_ASSIGN_OR_RETURN(const catalog::CatalogSnapshot* newer, LockToRead(*parent_));
+  if (newer != nullptr) return CheckAsDefinedIn(*newer, again);
   std::set<TableId> partitions;
   std::multimap<Bytes, size_t> by_key;  // locks are taken in the order of the keys
+  std::vector<Bytes> entries;           // of secondary indexes
+  std::vector<catalog::TablePtr> tables_of_entries;
   for (size_t i = 0; i < references.size(); ++i) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     catalog::TablePtr table;
     std::optional<Bytes> key = ParentKey(Side::kChild, references[i], &table);
     if (!key) continue;
+    if (txn.waits() && constraint_.index != parent_->primary.id && !by_key.contains(*key)) {
+      entries.push_back(*key);
+      tables_of_entries.push_back(table);
+    }
     by_key.emplace(std::move(*key), i);
     if (table == parent_ || !partitions.insert(table->id).second) continue;
-    SQL_RETURN_IF_ERROR(state_->TxnError(UseReachedTable(&txn, *table, /*may_change=*/false)));
+    SQL_ASSIGN_OR_RETURN(newer, LockToRead(*table));
+    if (newer != nullptr) return CheckAsDefinedIn(*newer, again);
   }
+  if (!entries.empty()) SQL_RETURN_IF_ERROR(LockRowsBehind(entries, tables_of_entries));
   std::vector<Bytes> keys;
   keys.reserve(by_key.size());
   for (const auto& [key, i] : by_key) keys.push_back(key);
@@ -267,6 +343,12 @@ SqlStatus ForeignKey::CheckUnreferenced(const std::vector<Row>& keys, bool restr
     }
   }
   const std::vector<Row>& lost = restrict ? keys : gone;
+  if (lost.empty()) return {};
+  SQL_ASSIGN_OR_RETURN(const catalog::CatalogSnapshot* const newer, LockChildrenToRead());
+  if (newer != nullptr) {
+    return CheckAsDefinedIn(
+        *newer, [&](const ForeignKey& key) { return key.CheckUnreferenced(keys, restrict); });
+  }
   SQL_ASSIGN_OR_RETURN(const auto first, FirstReferenced(Side::kParent, lost));
   if (!first) return {};
   return ConstraintError("23503",

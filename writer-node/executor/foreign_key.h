@@ -37,8 +37,10 @@ class ForeignKey {
   using ChildVisitor =
       std::function<SqlResult<bool>(size_t key, catalog::Oid table, const Row& child)>;
 
+  // `catalog` holds the tables. Null stands for the statement's.
   ForeignKey(ExecState* state, const catalog::TablePtr& child, const catalog::TablePtr& parent,
-             const catalog::ConstraintDescriptor& constraint);
+             const catalog::ConstraintDescriptor& constraint,
+             const catalog::CatalogSnapshot* catalog = nullptr);
 
   // Locks the parents of new references, and fails with 23503 if one is missing. A tuple that has a
   // null stands for a violation of MATCH FULL. `rows_may_be_gone`: the rows that had the references
@@ -53,6 +55,18 @@ class ForeignKey {
                          const ChildVisitor& visit) const;
 
  private:
+  using Check = std::function<SqlStatus(const ForeignKey&)>;
+
+  // Locks a table that a check reads. Returns the present catalog if its definition is outdated.
+  SqlResult<const catalog::CatalogSnapshot*> LockToRead(
+      const catalog::TableDescriptor& table) const;
+  // Does the same for the child and its partitions.
+  SqlResult<const catalog::CatalogSnapshot*> LockChildrenToRead() const;
+  // Runs a check on this key as a newer catalog defines it.
+  SqlStatus CheckAsDefinedIn(const catalog::CatalogSnapshot& newer, const Check& check) const;
+  // Locks the rows of the parent that these entries of a secondary index point at.
+  SqlStatus LockRowsBehind(const std::vector<Bytes>& entries,
+                           const std::vector<catalog::TablePtr>& tables) const;
   const std::vector<sql::Type>& TypesOn(Side side) const {
     return side == Side::kChild ? child_types_ : parent_types_;
   }
@@ -76,6 +90,7 @@ class ForeignKey {
   const catalog::TablePtr& child_;
   const catalog::TablePtr& parent_;
   const catalog::ConstraintDescriptor& constraint_;
+  const catalog::CatalogSnapshot& catalog_;
   std::vector<sql::Type> child_types_;
   std::vector<sql::Type> parent_types_;
   std::vector<sql::KeyColumn> match_columns_;

@@ -10,6 +10,9 @@
 namespace borealis::executor {
 namespace {
 
+// A statement that acts locks the keys of so many rows one row at a time.
+constexpr size_t kUpsertsLockedAlone = 16;
+
 class InsertOp final : public DmlOp, public RowInserter {
  public:
   InsertOp(ExecState* state, const planner::Insert& node)
@@ -117,7 +120,7 @@ class InsertOp final : public DmlOp, public RowInserter {
       all_keys.insert(all_keys.end(), keys.begin(), keys.end());
     }
     fetched_.clear();
-    SQL_RETURN_IF_ERROR(Fetch(all_keys, /*all=*/false));
+    SQL_RETURN_IF_ERROR(state_->WithLocks([&] { return PrepareKeys(all_keys, rows.size()); }));
     for (size_t i = 0; i < rows.size(); ++i) {
       SQL_RETURN_IF_ERROR(state_->CheckCancel());
       if (rows[i].to != nullptr) SQL_RETURN_IF_ERROR(InsertOrResolve(rows[i], inputs[i]));
@@ -125,8 +128,42 @@ class InsertOp final : public DmlOp, public RowInserter {
     return {};
   }
 
+  // Does for many rows in few requests what Resolve() would do for each.
+  SqlStatus PrepareKeys(std::vector<UniqueKey> keys, size_t rows) {
+    SQL_RETURN_IF_ERROR(Fetch(keys, /*all=*/false));
+    const auto may_be_taken = [this](const UniqueKey& key) {
+      const auto known = fetched_.find(key.key);
+      return known == fetched_.end() || known->second.has_value();
+    };
+    awaited_removers_ = !updates() && rows > 1;
+    if (awaited_removers_) {
+      // A row that another transaction is removing must not make DO NOTHING skip its key.
+      txn::Txn& txn = state_->txn();
+      const txn::Savepoint before_locks = txn.SetSavepoint();
+      for (const UniqueKey& key : keys) {
+        if (!may_be_taken(key)) continue;
+        SQL_RETURN_IF_ERROR(
+            state_->TxnError(txn.Lock(key.key, txn::AccessKind::kKeyShare).status()));
+      }
+      if (std::erase_if(keys, may_be_taken) > 0) SQL_RETURN_IF_ERROR(AwaitAndRelease(before_locks));
+    }
+    return state_->plan.acts && rows > kUpsertsLockedAlone ? LockKeys(keys) : SqlStatus();
+  }
+
+  // The locks go before the statement may start over, since it would keep them then.
+  SqlStatus AwaitAndRelease(txn::Savepoint before_locks) {
+    SQL_RETURN_IF_ERROR(state_->TxnError(state_->txn().AwaitLocks()));
+    state_->txn().RollbackTo(before_locks);
+    return state_->SettleLocks();
+  }
+
   // Adds the keys to fetched_. Unless `all` is set, it stops after a few MiB of values.
   SqlStatus Fetch(const std::vector<UniqueKey>& keys, bool all) {
+    if (state_->plan.acts) {
+      SQL_RETURN_IF_ERROR(state_->SettleLocks());
+      const Version snapshot = state_->txn().snapshot();
+      if (std::exchange(fetched_at_, snapshot) != snapshot) fetched_.clear();
+    }
     std::vector<Bytes> missing;
     for (const UniqueKey& key : keys) {
       if (!fetched_.contains(key.key)) missing.push_back(key.key);
@@ -141,39 +178,77 @@ class InsertOp final : public DmlOp, public RowInserter {
     return {};
   }
 
-  SqlStatus InsertOrResolve(const PlacedChange& change, const Row& input) {
-    ChangeTarget& target = *change.to;
-    const Row& row = change.rows.after;
-    SQL_ASSIGN_OR_RETURN(const std::vector<UniqueKey> keys, target.writer.UniqueKeysOf(row));
+  bool updates() const { return insert_.on_conflict == planner::ConflictAction::kUpdate; }
+
+  // This is enough against others that insert a key, and if it is there, leaves it to foreign keys.
+  SqlStatus LockKeys(const std::vector<UniqueKey>& keys) {
+    constexpr txn::AccessKind kMode = txn::AccessKind::kNoKeyUpdate;
     txn::Txn& txn = state_->txn();
-    const txn::Savepoint before_locks = txn.SetSavepoint();
     for (const UniqueKey& key : keys) {
-      // This is enough against others that insert it, and if it is there, leaves it to foreign
-      // keys. Writing a new row takes UPDATE.
-      SQL_RETURN_IF_ERROR(
-          state_->TxnError(txn.Lock(key.key, txn::AccessKind::kNoKeyUpdate).status()));
+      SQL_RETURN_IF_ERROR(state_->TxnError(updates() ? txn.Lock(key.key, kMode).status()
+                                                     : txn.LockNewKey(key.key, kMode)));
     }
+    return {};
+  }
+
+  // Returns the first of the keys that is taken and that ON CONFLICT handles; null if none is.
+  SqlResult<const UniqueKey*> TakenArbiter(const ChangeTarget& target,
+                                           const std::vector<UniqueKey>& keys) {
     SQL_RETURN_IF_ERROR(Fetch(keys, /*all=*/true));
-    bool all_free = true;
-    for (const UniqueKey& key : keys) {
-      const std::optional<Bytes>& value = fetched_.at(key.key);
-      if (!value.has_value()) continue;
-      all_free = false;
-      if (!IsArbiter(target, *key.index)) continue;
-      if (insert_.on_conflict == planner::ConflictAction::kNothing) {
-        // Others may change and delete it: as in PostgreSQL it is not locked.
-        txn.RollbackTo(before_locks);
-        return state_->CertifyReads(node_, {key.key});
-      }
-      SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(target, key, *value));
-      return UpdateExisting(&target, std::move(existing), row, input);
+    const auto taken = std::ranges::find_if(keys, [&](const UniqueKey& key) {
+      return fetched_.at(key.key).has_value() && IsArbiter(target, *key.index);
+    });
+    return taken == keys.end() ? nullptr : &*taken;
+  }
+
+  struct Resolution {
+    bool skips = false;
+    Row existing = {};  // to be updated; empty if the new row is to be inserted
+    bool all_free = false;
+  };
+
+  SqlResult<Resolution> Skip(const UniqueKey& taken) {
+    SQL_RETURN_IF_ERROR(state_->CertifyReads(node_, {taken.key}));
+    return Resolution{.skips = true};
+  }
+
+  SqlResult<Resolution> Resolve(ChangeTarget& target, const Row& row) {
+    SQL_ASSIGN_OR_RETURN(const std::vector<UniqueKey> keys, target.writer.UniqueKeysOf(row));
+    if (awaited_removers_) {
+      SQL_ASSIGN_OR_RETURN(const UniqueKey* const seen, TakenArbiter(target, keys));
+      if (seen != nullptr) return Skip(*seen);
+    }
+    const txn::Savepoint before_locks = state_->txn().SetSavepoint();
+    SQL_RETURN_IF_ERROR(LockKeys(keys));
+    SQL_ASSIGN_OR_RETURN(const UniqueKey* const taken, TakenArbiter(target, keys));
+    if (taken != nullptr && !updates()) {
+      // Others may change and delete it: as in PostgreSQL it is not locked.
+      SQL_RETURN_IF_ERROR(AwaitAndRelease(before_locks));
+      return Skip(*taken);
+    }
+    if (taken != nullptr) {
+      SQL_ASSIGN_OR_RETURN(Row existing, ExistingRow(target, *taken, *fetched_.at(taken->key)));
+      return Resolution{.existing = std::move(existing)};
     }
     for (const catalog::IndexDescriptor& index : target.table().secondary) {
       if (!index.is_exclusion() || !IsArbiter(target, index)) continue;
       SQL_ASSIGN_OR_RETURN(const bool excluded, target.writer.IsExcluded(index, row));
-      if (excluded) return {};
+      if (excluded) return Resolution{.skips = true};
     }
-    return Write(change, input, all_free);
+    return Resolution{.all_free = std::ranges::none_of(keys, [this](const UniqueKey& key) {
+                        return fetched_.at(key.key).has_value();
+                      })};
+  }
+
+  SqlStatus InsertOrResolve(const PlacedChange& change, const Row& input) {
+    Resolution found;
+    SQL_RETURN_IF_ERROR(state_->WithLocks([&]() -> SqlStatus {
+      SQL_ASSIGN_OR_RETURN(found, Resolve(*change.to, change.rows.after));
+      return {};
+    }));
+    if (found.skips) return {};
+    if (found.existing.empty()) return Write(change, input, found.all_free);
+    return UpdateExisting(change.to, std::move(found.existing), change.rows.after, input);
   }
 
   // Returns the row that has a key which is taken; `value` is what is stored under that key.
@@ -256,6 +331,8 @@ class InsertOp final : public DmlOp, public RowInserter {
   size_t failed_at_ = 0;
   // What is under the unique keys of the current batch, as the statement has left them so far.
   std::unordered_map<Bytes, std::optional<Bytes>> fetched_;
+  Version fetched_at_;
+  bool awaited_removers_ = false;  // of the keys of the current batch
   // Of the rows that ON CONFLICT inserted or updated: DO UPDATE may not change one again.
   KeySet written_keys_;
   std::vector<IndexId> inferred_;  // the arbiters for this execution's parameters

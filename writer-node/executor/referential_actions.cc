@@ -88,29 +88,50 @@ class ReferentialAction {
       targets.named().triggers.Assigns(static_cast<size_t>(rule_.child->ColumnPosition(column)));
     SQL_RETURN_IF_ERROR(
         targets.Begin(deletes ? catalog::kTriggerOnDelete : catalog::kTriggerOnUpdate));
-    const bool has_triggers = targets.HasTriggers();
+    const bool locks_first = state_->plan.acts;
     std::vector<Row> new_keys;
     const auto collect = [&](size_t key, catalog::Oid table, const Row& child) -> SqlResult<bool> {
       SQL_ASSIGN_OR_RETURN(ChangeTarget* const target, targets.Find(table));
       PlacedChange change{target, deletes ? nullptr : target, {child, deletes ? Row() : child}};
       if (!deletes)
         SQL_RETURN_IF_ERROR(SetReference(action, updated ? &new_keys[key] : nullptr, &change));
-      if (!has_triggers) {
+      if (!locks_first) {
         SQL_RETURN_IF_ERROR(targets.BeforeRow(&change).status());
         SQL_RETURN_IF_ERROR(targets.Complete(&change));
       }
       SQL_RETURN_IF_ERROR(targets.Queue(std::move(change)));
       return true;
     };
-    SQL_RETURN_IF_ERROR(keys.ForEachBatch([&](std::vector<Row>& batch) {
-      new_keys = CutOffNewKeys(&batch);
-      return key_.ForEachChild(ForeignKey::Side::kParent, batch, true, collect);
-    }));
-    return has_triggers ? ApplyWithTriggers(&targets) : targets.WriteQueued();
+    const auto collect_all = [&] {
+      return keys.ForEachBatch([&](std::vector<Row>& batch) {
+        new_keys = CutOffNewKeys(&batch);
+        return key_.ForEachChild(ForeignKey::Side::kParent, batch, true, collect);
+      });
+    };
+    if (!locks_first) {
+      SQL_RETURN_IF_ERROR(collect_all());
+      return targets.WriteQueued();
+    }
+    SQL_RETURN_IF_ERROR(CollectLocked(collect_all, &targets));
+    return ApplyWithTriggers(&targets);
+  }
+
+  // Collects the children until all of them are locked as they were read. This ends, because the
+  // parents' keys are locked, and so no child can be added.
+  SqlStatus CollectLocked(const std::function<SqlStatus()>& collect, ChangeTargets* targets) const {
+    for (txn::Txn& txn = state_->txn();; targets->DropQueued()) {
+      // A trigger may have locked a child at a newer snapshot.
+      if (txn.MayFollowRows()) txn.AdvanceSnapshot();
+      const Version read_at = txn.snapshot();
+      SQL_RETURN_IF_ERROR(collect());
+      SQL_RETURN_IF_ERROR(targets->LockQueued());
+      SQL_RETURN_IF_ERROR(state_->SettleLocks());
+      if (txn.snapshot() == read_at) return {};
+    }
   }
 
   SqlStatus ApplyWithTriggers(ChangeTargets* targets) const {
-    const uint64_t read_at = state_->before_images->clock();
+    const uint64_t read_at = state_->before_images != nullptr ? state_->before_images->clock() : 0;
     const bool row_by_row = targets->RunsStatementsBeforeRows();
     SQL_RETURN_IF_ERROR(targets->TakeQueued([&](std::span<PlacedChange> batch) -> SqlStatus {
       for (PlacedChange& change : batch) {

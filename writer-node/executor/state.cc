@@ -5,6 +5,7 @@
 #include "common/env/loop_lock.h"
 #include "writer-node/executor/give_way.h"
 #include "writer-node/executor/subplan.h"
+#include "writer-node/txn/restart_scope.h"
 
 namespace borealis::executor {
 
@@ -82,6 +83,10 @@ SqlStatus ExecState::CheckCancelNow() {
   GiveWay();
   if (++slow_checks_ % kChecksPerMemoryCheck == 0) SQL_RETURN_IF_ERROR(CheckWriterMemory());
   return context.session == nullptr ? SqlStatus() : context.session->CheckCancel();
+}
+
+SqlStatus ExecState::SettleLocks() {
+  return TxnError(restart_scope != nullptr ? restart_scope->Settle() : txn().AwaitLocks());
 }
 
 SqlStatus ExecState::CertifyReads(const planner::PlanNode& node, const std::vector<Bytes>& keys) {

@@ -13,6 +13,11 @@
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/executor/row_store.h"
+#include "writer-node/txn/follow_scope.h"
+
+namespace borealis::txn {
+class RestartScope;
+}  // namespace borealis::txn
 
 namespace borealis::executor {
 
@@ -60,6 +65,11 @@ class ExecState : public sql::SubplanRunner {
   uint64_t rows_affected = 0;
   // The snapshot is the local version: what is read must be certified, so it joins the access list.
   bool certify_reads = false;
+  // A table that the statement has reached is no longer defined as the plan says.
+  bool plan_outdated = false;
+  // Catalogs that are newer than the plan, by which foreign keys were checked.
+  std::vector<catalog::SnapshotPtr> newer_catalogs;
+  txn::RestartScope* restart_scope = nullptr;  // null for what cannot run again
   // The running operator may compute without the loop lock (parallel_operators.h).
   bool parallel = false;
   // The point get whose keys were locked before it is opened: they are in the access list already.
@@ -110,6 +120,19 @@ class ExecState : public sql::SubplanRunner {
     env::HoldLoopLock();
     return FromTxn(status, *context.txn, context.snapshot.get());
   }
+
+  // Runs `work`, which locks rows and then reads, writes or checks them. In a plan that acts, it
+  // sees the newest versions that its locks have revealed, and those are all held when this
+  // returns. It must evaluate no sub-select. Any other plan has its locks settled at its end.
+  template <typename Work>
+  SqlStatus WithLocks(const Work& work) {
+    if (!plan.acts) return work();
+    const txn::FollowScope scope(&txn());
+    SQL_RETURN_IF_ERROR(work());
+    return SettleLocks();
+  }
+  // Waits for the locks that were noted. Fails if the statement has to run again.
+  SqlStatus SettleLocks();
 
   // Records the keys that `node` is about to read, if reads have to be certified.
   SqlStatus CertifyReads(const planner::PlanNode& node, const std::vector<Bytes>& keys);

@@ -75,16 +75,18 @@ ChangeEvents* StatementChanges::AddEvents(const binder::RuleSet& all_rules, Tabl
 }
 
 SqlStatus StatementChanges::Finish() {
-  SQL_RETURN_IF_ERROR(WriteHeldBack());
+  SQL_RETURN_IF_ERROR(state_->WithLocks([this] { return WriteHeldBack(); }));
   if (state_->before_images != nullptr) state_->before_images->StopHiding();
-  for (; !queue_.empty(); queue_.pop_front()) SQL_RETURN_IF_ERROR(Handle(&queue_.front()));
+  for (; !queue_.empty(); queue_.pop_front())
+    SQL_RETURN_IF_ERROR(state_->WithLocks([this] { return Handle(&queue_.front()); }));
   if (state_->before_images != nullptr) state_->before_images->StopWatching();
   if (triggers != nullptr) SQL_RETURN_IF_ERROR(triggers->FireAll());
   // A deferred trigger may still mend what a deferred constraint would reject.
   if (state_->plan.code.runs && state_->context.code->deferred_triggers != nullptr) return {};
   // The commit follows at once. Checked here, an error that follows from a snapshot at the local
   // version is confirmed like any other of the statement.
-  return state_->context.auto_commit ? RunPendingChecks(state_, /*all=*/true) : SqlStatus();
+  if (!state_->context.auto_commit) return {};
+  return state_->WithLocks([this] { return RunPendingChecks(state_, /*all=*/true); });
 }
 
 SqlStatus StatementChanges::Handle(ChangeEvents* events) {

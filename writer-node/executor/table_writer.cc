@@ -41,9 +41,11 @@ TableWriter::TableWriter(ExecState* state, const binder::RuleSet& rules, TableId
       all_rules_(rules),
       rules_(rules.at(table)),
       codec_(state->codec(rules_.table)),
+      shape_(*rules_.table),
       update_depth_(update_depth) {}
 
 SqlStatus TableWriter::Complete(Row* row) {
+  SQL_RETURN_IF_ERROR(shape_.Check(*row));
   if (table().columns.back().hidden && row->back().is_null()) {
     SQL_ASSIGN_OR_RETURN_BASE(const int64_t id, state_->context.catalog->NewRowId());
     row->back() = Datum::Int(id);
@@ -147,9 +149,34 @@ SqlResult<TableWriter::Step> TableWriter::Prepare(const RowChange& change) {
   return step;
 }
 
+txn::AccessKind TableWriter::LockFor(const RowChange& change) const {
+  if (change.after.empty()) return txn::AccessKind::kUpdate;
+  const auto changes_key = [&](const catalog::IndexDescriptor& index) {
+    return IsReferenceable(index) &&
+           std::ranges::any_of(codec_.index(index.id).positions(), [&change](int position) {
+             const auto at = static_cast<size_t>(position);
+             return !sql::Identical(change.before[at], change.after[at]);
+           });
+  };
+  return changes_key(table().primary) || std::ranges::any_of(table().secondary, changes_key)
+             ? txn::AccessKind::kUpdate
+             : txn::AccessKind::kNoKeyUpdate;
+}
+
+SqlStatus TableWriter::LockOldKeys(const Step& step) {
+  if (step.old_key.empty()) return {};
+  txn::Txn& txn = state_->txn();
+  SQL_RETURN_IF_ERROR(state_->TxnError(txn.Lock(step.old_key, step.kind).status()));
+  for (const EntryChange& entry : step.entries) {
+    if (!entry.before || !entry.before->exclusive) continue;
+    SQL_RETURN_IF_ERROR(
+        state_->TxnError(txn.Lock(entry.before->key, txn::AccessKind::kUpdate).status()));
+  }
+  return {};
+}
+
 SqlStatus TableWriter::RemoveOldKeys(const Step& step) {
   if (step.old_key.empty()) return {};
-  SQL_RETURN_IF_ERROR(state_->TxnError(state_->txn().Lock(step.old_key, step.kind).status()));
   if (step.new_key != step.old_key) {
     SQL_RETURN_IF_ERROR(changes_.Write(step.old_key, std::nullopt, step.kind));
   }
@@ -281,9 +308,11 @@ SqlStatus TableWriter::Apply(std::span<const RowChange> changes, bool known_free
   const auto has_old_row = [](const RowChange& change) { return !change.before.empty(); };
   const auto published =
       StartPublishing(changes.size() > 1 && std::ranges::any_of(changes, has_old_row));
-  SQL_ASSIGN_OR_RETURN(std::vector<Step> steps,
-                       PrepareAll(changes, /*remove_old_keys=*/true, published.get()));
-  return WriteAll(changes, std::move(steps), known_free, published.get());
+  return state_->WithLocks([&]() -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(std::vector<Step> steps,
+                         PrepareAll(changes, /*remove_old_keys=*/true, published.get()));
+    return WriteAll(changes, std::move(steps), known_free, published.get());
+  });
 }
 
 SqlStatus TableWriter::MoveOut(const Row& row, const Row& moved) {
@@ -294,11 +323,15 @@ SqlStatus TableWriter::MoveOut(const Row& row, const Row& moved) {
   return status;
 }
 
-// A batch that takes a unique key waits until all batches have given up their old keys.
 SqlStatus TableWriter::ApplyAll(const ChangeList& changes) {
   if (changes.is_one_batch()) {
     return changes.ForEachBatch([this](std::span<const RowChange> batch) { return Apply(batch); });
   }
+  return state_->WithLocks([&] { return ApplyBatches(changes); });
+}
+
+// A batch that takes a unique key waits until all batches have given up their old keys.
+SqlStatus TableWriter::ApplyBatches(const ChangeList& changes) {
   ChangeList waiting(state_);
   const auto published = StartPublishing(/*may_pass_keys=*/true);
   SQL_RETURN_IF_ERROR(changes.ForEachBatch([&](std::span<const RowChange> batch) -> SqlStatus {
@@ -324,11 +357,19 @@ SqlResult<std::vector<TableWriter::Step>> TableWriter::PrepareAll(
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_ASSIGN_OR_RETURN(Step step, Prepare(changes[current_]));
-    if (remove_old_keys) SQL_RETURN_IF_ERROR(RemoveOldKeys(step));
-    if (remove_old_keys && published != nullptr && published->tracks_keys()) {
-      SQL_RETURN_IF_ERROR(published->NoteKeys(KeysOf(step)));
-    }
+    if (remove_old_keys) SQL_RETURN_IF_ERROR(LockOldKeys(step));
     steps.push_back(std::move(step));
+  }
+  if (!remove_old_keys) return steps;
+  // A grant can raise the base of a key only until that is written.
+  current_ = 0;
+  if (state_->plan.acts) SQL_RETURN_IF_ERROR(state_->SettleLocks());
+  for (; current_ < changes.size(); ++current_) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    SQL_RETURN_IF_ERROR(RemoveOldKeys(steps[current_]));
+    if (published != nullptr && published->tracks_keys()) {
+      SQL_RETURN_IF_ERROR(published->NoteKeys(KeysOf(steps[current_])));
+    }
   }
   return steps;
 }

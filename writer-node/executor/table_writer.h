@@ -12,6 +12,7 @@
 #include <span>
 #include <vector>
 
+#include "writer-node/catalog/row_shape.h"
 #include "writer-node/executor/change_list.h"
 #include "writer-node/executor/statement_changes.h"
 #include "writer-node/txn/bulk_inserter.h"
@@ -43,6 +44,9 @@ class TableWriter {
   SqlResult<std::vector<UniqueKey>> UniqueKeysOf(const Row& row);
   // Returns whether a new row would violate the exclusion constraint of that index.
   SqlResult<bool> IsExcluded(const catalog::IndexDescriptor& index, const Row& row);
+
+  // Returns the mode in which an update or delete locks its old row.
+  txn::AccessKind LockFor(const RowChange& change) const;
 
   // Locks, checks uniqueness, writes, and leaves foreign keys and deferrable constraints to
   // StatementChanges::Finish(). A key that one of the rows gives up is free for another. New rows
@@ -84,6 +88,8 @@ class TableWriter {
                      PublishedChanges* published);
   std::unique_ptr<PublishedChanges> StartPublishing(bool may_pass_keys);
   static PassedKeys KeysOf(const Step& step);
+  SqlStatus ApplyBatches(const ChangeList& changes);
+  SqlStatus LockOldKeys(const Step& step);
   SqlStatus RemoveOldKeys(const Step& step);
   SqlStatus RequireFree(std::span<const RowChange> changes, const std::vector<Step>& steps);
   SqlStatus WriteNewKeys(const RowChange& change, Step* step);
@@ -101,6 +107,7 @@ class TableWriter {
   const binder::RuleSet& all_rules_;
   const binder::TableRules& rules_;
   const catalog::TableCodec& codec_;
+  const catalog::RowShape shape_;
   const int update_depth_;
   ChangeEvents* events_ = nullptr;           // made at first use
   std::unique_ptr<txn::BulkInserter> bulk_;  // the same

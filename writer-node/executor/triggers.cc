@@ -125,6 +125,14 @@ bool TableTriggers::RunsStatementsBeforeRows(uint32_t events) const {
   });
 }
 
+bool TableTriggers::HasBeforeRow() const {
+  return std::ranges::any_of(rules_.triggers, [](const binder::TriggerRule& rule) {
+    constexpr uint32_t kBeforeRow = catalog::kTriggerBefore | catalog::kTriggerForEachRow;
+    return (rule.trigger->type & kBeforeRow) == kBeforeRow &&
+           (rule.trigger->type & (catalog::kTriggerOnUpdate | catalog::kTriggerOnDelete)) != 0;
+  });
+}
+
 SqlResult<bool> TableTriggers::BeforeRow(const Row& old_row, Row* new_row) {
   if (rules_.triggers.empty()) return true;
   const uint32_t event = EventOfChange(old_row, *new_row);

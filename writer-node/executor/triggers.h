@@ -57,6 +57,8 @@ class TableTriggers {
   void BeginBelow(const TableTriggers& named);
   // Returns whether a trigger that fires before a row is changed can read or write rows.
   bool RunsStatementsBeforeRows(uint32_t events) const;
+  // Returns whether a trigger fires before a row is updated or deleted.
+  bool HasBeforeRow() const;
   // Fires BEFORE ROW and INSTEAD OF triggers, which may change the new row. Returns false to skip
   // the row.
   SqlResult<bool> BeforeRow(const Row& old_row, Row* new_row);

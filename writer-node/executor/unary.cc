@@ -1,9 +1,8 @@
-// Operators with one child: Filter, Project, Limit, Distinct, LockRows.
+// Operators with one child: Filter, Project, Limit, Distinct.
 #include <algorithm>
 #include <optional>
 
 #include "common/sql/batch/batch_eval.h"
-#include "writer-node/binder/family.h"
 #include "writer-node/executor/batched_input.h"
 #include "writer-node/executor/operators.h"
 #include "writer-node/executor/sort.h"
@@ -161,74 +160,6 @@ class SortedDistinctOp final : public Operator {
   std::optional<Row> last_;
 };
 
-txn::AccessKind KindOf(parser::LockStrength strength) {
-  switch (strength) {
-    case parser::LockStrength::kKeyShare:
-      return txn::AccessKind::kKeyShare;
-    case parser::LockStrength::kShare:
-      return txn::AccessKind::kShare;
-    case parser::LockStrength::kNoKeyUpdate:
-      return txn::AccessKind::kNoKeyUpdate;
-    default:
-      return txn::AccessKind::kUpdate;
-  }
-}
-
-txn::WaitPolicy PolicyOf(parser::LockWait wait) {
-  switch (wait) {
-    case parser::LockWait::kError:
-      return txn::WaitPolicy::kNoWait;
-    case parser::LockWait::kSkip:
-      return txn::WaitPolicy::kSkipLocked;
-    default:
-      return txn::WaitPolicy::kWait;
-  }
-}
-
-class LockRowsOp final : public Operator {
- public:
-  LockRowsOp(ExecState* state, const planner::LockRows& node)
-      : state_(state), node_(node), child_(Build(state, *node.child)) {}
-  SqlStatus Open() override { return child_->Open(); }
-  SqlResult<bool> Next(Row* row) override {
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(bool more, child_->Next(row));
-      if (!more) return false;
-      SQL_ASSIGN_OR_RETURN(bool locked, LockAll(*row));
-      if (locked) return true;
-    }
-  }
-
- private:
-  SqlResult<Bytes> KeyToLock(const planner::LockTarget& target, const Row& row) {
-    std::vector<Datum> key;
-    for (int slot : target.key_slots) {
-      key.push_back(row[static_cast<size_t>(slot)]);
-      // The binder locks nothing on the nullable side of an outer join: it was not read.
-      if (key.back().is_null()) return sql::InternalError("a row to be locked has no key");
-    }
-    if (target.family == nullptr) return state_->codec(target.table).primary().KeyOfValues(key);
-    const size_t member = target.family->by_oid.at(static_cast<catalog::Oid>(key[0].int_value()));
-    return state_->codec(target.family->members[member].table)
-        .PrimaryKey(key[1].record_value().fields.data());
-  }
-
-  // False: SKIP LOCKED passed over it.
-  SqlResult<bool> LockAll(const Row& row) {
-    for (const planner::LockTarget& target : node_.targets) {
-      SQL_ASSIGN_OR_RETURN(const Bytes bytes, KeyToLock(target, row));
-      auto locked = state_->txn().LockRow(bytes, KindOf(target.strength), PolicyOf(target.wait));
-      if (!locked.ok()) return state_->TxnError(locked.status());
-      if (!*locked) return false;
-    }
-    return true;
-  }
-
-  ExecState* const state_;
-  const planner::LockRows& node_;
-  OperatorPtr child_;
-};
-
 }  // namespace
 
 OperatorPtr MakeOperator(ExecState* state, const planner::Filter& node) {
@@ -243,9 +174,6 @@ OperatorPtr MakeOperator(ExecState* state, const planner::Limit& node) {
 OperatorPtr MakeOperator(ExecState* state, const planner::Distinct& node) {
   if (node.sorted) return std::make_unique<SortedDistinctOp>(state, node);
   return std::make_unique<HashDistinctOp>(state, node);
-}
-OperatorPtr MakeOperator(ExecState* state, const planner::LockRows& node) {
-  return std::make_unique<LockRowsOp>(state, node);
 }
 
 }  // namespace borealis::executor

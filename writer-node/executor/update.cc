@@ -2,23 +2,32 @@
 // it writes, so its sub-selects see the table as it was.
 #include "writer-node/executor/change_list.h"
 #include "writer-node/executor/dml.h"
+#include "writer-node/executor/row_follower.h"
 #include "writer-node/executor/spilling_sets.h"
 
 namespace borealis::executor {
 namespace {
 
+// A statement that acts locks so many rows one at a time, each just before its effects, as
+// PostgreSQL does. It then asks for ever more in one request.
+constexpr size_t kRowsLockedAlone = 16;
+
 // Makes at most one change of each input, and applies them all at the end.
 class ChangingOp : public DmlOp {
  public:
-  using DmlOp::DmlOp;
+  ChangingOp(ExecState* state, const planner::DmlNode& node) : DmlOp(state, node) {
+    if (node.recheck != nullptr) follower_.emplace(state, *node.recheck);
+  }
 
  protected:
-  // Returns a change without tables for none.
+  // Returns a change without tables for none. `changed` is null if the input was seen before.
   virtual SqlResult<PlacedChange> ChangeOf(const Row& input, KeySet* changed) = 0;
+  // Returns a mode that each target row among the inputs is sure to be locked in.
+  virtual std::optional<txn::AccessKind> CertainLock() const = 0;
 
   // Returns whether the statement has not changed this row before, and notes it as changed.
   SqlResult<bool> IsFirstChange(const PlacedChange& change, KeySet* changed) {
-    if (table().is_view() || !may_repeat_) return true;
+    if (table().is_view() || !may_repeat_ || changed == nullptr) return true;
     const Bytes key = change.from->writer.codec().PrimaryKey(change.rows.before.data());
     SQL_ASSIGN_OR_RETURN(const bool by_other, ChangedByOtherPart(key));
     if (by_other) return false;
@@ -43,26 +52,73 @@ class ChangingOp : public DmlOp {
   SqlStatus Run(const Spool& inputs) final {
     may_repeat_ = state_->plan.modifying_ctes || (inputs.size() > 1 && !ChildIsScan());
     KeySet changed(*state_);
-    RowStore::Reader reader = inputs.NewReader();
-    for (size_t i = 0; i < inputs.size(); ++i) {
-      SQL_RETURN_IF_ERROR(state_->CheckCancel());
-      SQL_ASSIGN_OR_RETURN(const Row* input, reader.At(i));
-      SQL_ASSIGN_OR_RETURN(PlacedChange change, ChangeOf(*input, &changed));
-      if (change.from == nullptr && change.to == nullptr) continue;
-      SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(&change));
-      if (!kept) continue;
-      if (row_by_row_ && !table().is_view()) {
-        SQL_RETURN_IF_ERROR(targets_.CheckUnchanged(change, 0));
-        SQL_RETURN_IF_ERROR(targets_.Write({&change, 1}));
-      }
-      SQL_RETURN_IF_ERROR(targets_.AfterRow(change));
-      SQL_RETURN_IF_ERROR(Return(change, *input));
-      if (!row_by_row_) SQL_RETURN_IF_ERROR(targets_.Queue(std::move(change)));
+    SQL_RETURN_IF_ERROR(ChangeAll(inputs, &changed));
+    if (follower_ && node_.kind != planner::NodeKind::kMerge) {
+      Spool moved(state_);
+      SQL_RETURN_IF_ERROR(follower_->CollectMovedRows(*node_.child, &moved));
+      may_repeat_ = true;
+      SQL_RETURN_IF_ERROR(ChangeAll(moved, &changed));
     }
     // A BEFORE STATEMENT trigger may have changed some of the rows.
     return state_->plan.code.runs ? targets_.WriteQueued(0) : targets_.WriteQueued();
   }
 
+  SqlStatus ChangeAll(const Spool& inputs, KeySet* changed) {
+    const std::optional<txn::AccessKind> ahead = follower_ ? CertainLock() : std::nullopt;
+    RowStore::Reader reader = inputs.NewReader();
+    for (size_t i = 0, locked = kRowsLockedAlone; i < inputs.size(); ++i) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      if (ahead && i == locked) {
+        locked = std::min(i + std::min(i, kWriteBatchRows), inputs.size());
+        SQL_RETURN_IF_ERROR(follower_->LockAhead(inputs, i, locked, *ahead));
+      }
+      SQL_ASSIGN_OR_RETURN(const Row* input, reader.At(i));
+      SQL_ASSIGN_OR_RETURN(PlacedChange change, ChangeOf(*input, changed));
+      SQL_RETURN_IF_ERROR(follower_ && change.from != nullptr
+                              ? LockAndChange(std::move(change), *input)
+                              : PrepareAndChange(std::move(change), *input));
+    }
+    return {};
+  }
+
+  // The new values were computed from the row that was read. As in PostgreSQL, they are computed
+  // again only if it has changed, and without triggers the constraints are checked before the wait.
+  SqlStatus LockAndChange(PlacedChange change, Row input) {
+    const txn::AccessKind mode = change.from->writer.LockFor(change.rows);
+    const bool prepares_first = !table().is_partitioned() && !change.from->triggers.HasBeforeRow();
+    if (prepares_first) SQL_RETURN_IF_ERROR(Prepare(&change).status());
+    SQL_ASSIGN_OR_RETURN(const RowFate fate,
+                         follower_->Lock(0, mode, txn::WaitPolicy::kWait, &input));
+    if (fate == RowFate::kUnchanged) {
+      return prepares_first ? Change(std::move(change), input)
+                            : PrepareAndChange(std::move(change), input);
+    }
+    SQL_ASSIGN_OR_RETURN(const bool qualifies, follower_->StillQualifies(&input));
+    if (fate == RowFate::kGone || !qualifies) {
+      if (node_.kind != planner::NodeKind::kMerge) return {};
+      follower_->ClearRow(&input);
+    }
+    SQL_ASSIGN_OR_RETURN(change, ChangeOf(input, nullptr));
+    return PrepareAndChange(std::move(change), input);
+  }
+
+  SqlStatus PrepareAndChange(PlacedChange change, const Row& input) {
+    if (change.from == nullptr && change.to == nullptr) return {};
+    SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(&change));
+    return kept ? Change(std::move(change), input) : SqlStatus();
+  }
+
+  SqlStatus Change(PlacedChange change, const Row& input) {
+    if (row_by_row_ && !table().is_view()) {
+      SQL_RETURN_IF_ERROR(targets_.CheckUnchanged(change, 0));
+      SQL_RETURN_IF_ERROR(targets_.Write({&change, 1}));
+    }
+    SQL_RETURN_IF_ERROR(targets_.AfterRow(change));
+    SQL_RETURN_IF_ERROR(Return(change, input));
+    return row_by_row_ ? SqlStatus() : targets_.Queue(std::move(change));
+  }
+
+  std::optional<RowFollower> follower_;
   bool may_repeat_ = true;  // a row may come twice, or may have been changed by a WITH query
 };
 
@@ -79,6 +135,10 @@ class UpdateOrDeleteOp final : public ChangingOp {
     if (!first) return PlacedChange();  // a row that FROM joins twice is changed once
     if (set_ != nullptr) SQL_RETURN_IF_ERROR(Update(*set_, input, &change));
     return change;
+  }
+
+  std::optional<txn::AccessKind> CertainLock() const override {
+    return set_ != nullptr ? txn::AccessKind::kNoKeyUpdate : txn::AccessKind::kUpdate;
   }
 
   const planner::Assignments* const set_;
@@ -127,6 +187,15 @@ class MergeOp final : public ChangingOp {
       if (applies) return &when;
     }
     return static_cast<const planner::MergeWhen*>(nullptr);
+  }
+
+  std::optional<txn::AccessKind> CertainLock() const override {
+    for (const planner::MergeWhen& when : merge_.whens) {
+      if (!when.matched) continue;
+      if (when.action == parser::MergeAction::kNothing) break;
+      if (when.condition == nullptr) return txn::AccessKind::kNoKeyUpdate;
+    }
+    return std::nullopt;
   }
 
   const planner::Merge& merge_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "writer-node/planner/plan_modify.h"
+#include "writer-node/planner/recheck.h"
 
 namespace borealis::planner {
 namespace {
@@ -48,15 +49,15 @@ Rel PlanInsertSource(Planner& planner, const binder::BoundModify& insert) {
   return rel;
 }
 
-const std::vector<binder::BoundColumn>& SystemColumnsOfTarget(const binder::BoundModify& modify) {
+const binder::From& TargetItem(const binder::BoundModify& modify) {
   const binder::From& first = *modify.from[0];
-  return (modify.kind == binder::ModifyKind::kMerge ? *first.right : first).system_columns;
+  return modify.kind == binder::ModifyKind::kMerge ? *first.right : first;
 }
 
 // Plans the rows to change, with all columns of the target.
 Rel PlanTargetRows(Planner& planner, const binder::BoundModify& modify) {
   for (const binder::BoundColumn& column : modify.old_columns) planner.used_.insert(column.id);
-  for (const auto& column : SystemColumnsOfTarget(modify)) planner.used_.insert(column.id);
+  for (const auto& column : TargetItem(modify).system_columns) planner.used_.insert(column.id);
   std::vector<Conjunct> conjuncts;
   if (modify.where != nullptr) planner.AddConjuncts(*modify.where, &conjuncts);
   std::vector<const binder::From*> items;
@@ -116,7 +117,11 @@ PlanPtr PlanModify(Planner& planner, const binder::BoundModify& modify) {
   node->rules = modify.rules;
   if (!inserts) {
     node->old_slots = SlotsOfColumns(modify.old_columns, source.ids);
-    node->family_slots = SlotsOfColumns(SystemColumnsOfTarget(modify), source.ids);
+    node->family_slots = SlotsOfColumns(TargetItem(modify).system_columns, source.ids);
+  }
+  if (!inserts && planner.has_effects_ && !modify.table->is_view()) {
+    const binder::From* const target = &TargetItem(modify);
+    node->recheck = PlanRecheck(planner, {&target, 1}, modify.from, modify.where.get(), source.ids);
   }
   for (const auto& [view, condition] : modify.view_checks) {
     node->view_checks.emplace_back(view, planner.Lower(*condition, IdsOf(modify.new_columns)));

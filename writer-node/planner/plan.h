@@ -26,6 +26,7 @@
 #include "writer-node/binder/code_use.h"
 #include "writer-node/binder/cursor_key.h"
 #include "writer-node/binder/privileges.h"
+#include "writer-node/binder/relation_locks.h"
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/planner/plan_dml.h"
 #include "writer-node/planner/plan_node.h"
@@ -120,6 +121,7 @@ struct LockTarget {
 struct LockRows final : UnaryNode {
   LockRows() : UnaryNode(NodeKind::kLockRows) {}
   std::vector<LockTarget> targets;
+  std::unique_ptr<const Recheck> recheck;  // with Plan::acts; its rows are parallel to the targets
 };
 
 enum class JoinKind : uint8_t { kInner, kLeft, kRight, kFull, kSemi, kAnti };
@@ -219,6 +221,9 @@ struct Plan {
   // statement has no range to certify. With one DML node above: the fast auto-commit path.
   bool point_access_only = false;
   bool calls_volatile = false;
+  // It changes or locks rows, and has effects that would show if it ran twice. So it locks each row
+  // before it acts on it (executor/row_follower.h).
+  bool acts = false;
   binder::CodeUse code;
   bool reads_virtual_tables = false;
   // Stored tables it was made for: if any is now defined otherwise, or gone, plan again. (The same
@@ -230,6 +235,7 @@ struct Plan {
   // Of the first few of its tables. An execution makes those of the others when it needs them.
   std::vector<catalog::TableCodec> codecs;
   std::vector<binder::RequiredPrivilege> privileges;  // to check at each execution
+  binder::RelationLocks locks;                        // to take before each execution
   // User-defined types that it names or that its columns have: plan again when one changes.
   std::vector<sql::TypeOid> types;
   catalog::SnapshotPtr types_catalog;  // where they were looked up; null if there are none

@@ -10,6 +10,7 @@
 
 #include "writer-node/binder/bound_dml.h"
 #include "writer-node/planner/plan_node.h"
+#include "writer-node/planner/plan_recheck.h"
 
 namespace borealis::binder {
 struct TableRules;
@@ -41,6 +42,7 @@ struct DmlNode : UnaryNode {
   // WITH CHECK OPTION: the name of a view, and its condition over the new row.
   std::vector<std::pair<std::string, ExprPtr>> view_checks;
   std::vector<binder::PolicyCheck> policy_checks;  // over a row of the table
+  std::unique_ptr<const Recheck> recheck;  // with Plan::acts, unless it inserts or changes a view
   bool returns_xmax = false;
   // Sub-selects run between the writes, which must be held back for them not to be seen.
   bool reads_between_writes = false;

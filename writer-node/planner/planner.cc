@@ -5,6 +5,7 @@
 #include "writer-node/planner/parallel.h"
 #include "writer-node/planner/plan_family.h"
 #include "writer-node/planner/plan_modify.h"
+#include "writer-node/planner/recheck.h"
 #include "writer-node/planner/select.h"
 
 namespace borealis::planner {
@@ -69,6 +70,7 @@ void CopyDependencies(binder::Statement* statement, Plan* plan) {
   plan->changed = statement->changed;
   plan->inbound = statement->inbound.size();
   plan->privileges = std::move(statement->privileges);
+  plan->locks = std::move(statement->locks);
   plan->types = std::move(statement->types);
   if (!plan->types.empty()) plan->types_catalog = statement->catalog;
   for (const binder::NamedObject& named : statement->names) {
@@ -96,6 +98,7 @@ std::shared_ptr<Plan> Planner::Run() {
   plan_->total_params = plan_->user_params = static_cast<int>(statement_->param_types.size());
   plan_->param_types = statement_->param_types;
   plan_->calls_volatile = statement_->calls_volatile;
+  has_effects_ = HasEffects(*statement_);
   SimplifyAll(*this);
   binder::CollectColumns(statement_, &used_);
   const binder::BoundModify* modify = statement_->modify.get();
@@ -115,7 +118,8 @@ std::shared_ptr<Plan> Planner::Run() {
     plan_->columns[i].origin = {outputs[i].table_oid, outputs[i].attnum};
   }
   plan_->code = std::move(statement_->code);
-  plan_->point_access_only = !plan_->code.runs && ReadsPointsOnly(*plan_);
+  plan_->acts = has_effects_ && !plan_->read_only;
+  plan_->point_access_only = !plan_->code.runs && !plan_->acts && ReadsPointsOnly(*plan_);
   FinishAccesses(plan_.get());
   CopyDependencies(statement_, plan_.get());
   MakeCodecs(plan_.get());

@@ -126,6 +126,7 @@ class Planner {
   std::shared_ptr<Plan> plan_;
   std::vector<Context*> contexts_;
   std::set<int> used_;  // numbers read anywhere
+  bool has_effects_ = false;
   int depth_ = 0;
   int estimate_depth_ = 0;
   std::map<const binder::Query*, std::pair<double, double>> estimates_;  // rows and cost

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/planner/recheck.h"
 #include "writer-node/planner/select.h"
 
 namespace borealis::planner {
@@ -125,12 +126,7 @@ class QueryFinisher {
     AddOrder();
     if (!query_.distinct_on.empty()) AddDistinct(query_.distinct_on);
     if (!postponed_.empty() || late_sets_) ProjectPostponed();
-    if (!locks_.empty()) {
-      auto lock = std::make_unique<LockRows>();
-      lock->targets = std::move(locks_);
-      Stack(std::move(lock), &rel_);
-      planner_.plan_->read_only = false;
-    }
+    if (!locks_.empty()) AddLockRows();
     if (query_.limit != nullptr || query_.offset != nullptr) AddLimit();
     if (trim && rel_.node->columns.size() > query_.visible) ProjectFirst(query_.visible, {});
     Rel out;
@@ -170,6 +166,24 @@ class QueryFinisher {
     binder::CollectColumns(*planner_.statement_, expr, ids);
   }
 
+  // The conditions and outputs may have to be computed again for a row that was waited for, so all
+  // columns of FROM are carried up to LockRows.
+  bool Rechecks() const { return planner_.has_effects_ && !query_.locks.empty(); }
+
+  void AddLockRows() {
+    auto lock = std::make_unique<LockRows>();
+    lock->targets = std::move(locks_);
+    if (Rechecks()) {
+      std::vector<const binder::From*> locked;
+      for (const binder::LockSpec& spec : query_.locks) locked.push_back(LockedItem(query_, spec));
+      auto recheck = PlanRecheck(planner_, locked, query_.from, query_.where.get(), rel_.ids);
+      AddRecheckedOutputs(planner_, query_, rel_.ids, recheck.get());
+      lock->recheck = std::move(recheck);
+    }
+    Stack(std::move(lock), &rel_);
+    planner_.plan_->read_only = false;
+  }
+
   void AddLockKeys(const binder::LockSpec& lock, Project* project) {
     const binder::From* from = LockedItem(query_, lock);
     LockTarget target{from->table, {}, lock.strength, lock.wait, from->family};
@@ -202,7 +216,7 @@ class QueryFinisher {
     width_ = exprs.size();
     std::vector<int> ids(width_, -1);
     for (size_t i = 0; i < rel_.ids.size(); ++i) {
-      if (read_later_.count(rel_.ids[i]) == 0) continue;
+      if (read_later_.count(rel_.ids[i]) == 0 && !Rechecks()) continue;
       const OutputColumn& column = rel_.node->columns[i];
       exprs.push_back(sql::MakeColumn(static_cast<uint32_t>(i), column.type));
       project->columns.push_back(column);
@@ -238,7 +252,7 @@ class QueryFinisher {
 
   void ProjectPostponed() {
     rel_ = PlanSetCalls(planner_, query_, binder::SetStage::kAfterSort, std::move(rel_));
-    ProjectFirst(width_, postponed_);
+    ProjectFirst(Rechecks() ? rel_.ids.size() : width_, postponed_);
   }
 
   void AddDistinct(std::vector<int> slots) {

@@ -60,6 +60,9 @@ class Host {
   // Returns the catalog that the session's last statement saw.
   virtual catalog::SnapshotPtr Catalog() = 0;
   virtual binder::BindOptions BindOptions() = 0;
+  // Locks the relations whose row types a routine uses. If one of them has changed meanwhile,
+  // Catalog() is a newer one afterwards.
+  virtual sql::SqlStatus LockRelations(const binder::RelationLocks& locks) = 0;
   // Returns a number, never 0, that changes with the catalog, the role and the search path.
   virtual uint64_t NamesEpoch() = 0;
   virtual std::unique_ptr<executor::RowStore> NewRowStore() = 0;

@@ -95,6 +95,12 @@ SqlResult<std::shared_ptr<Instance>> MakeInstance(catalog::RoutinePtr routine,
     }
     instance->types.push_back(*std::move(type));
   }
+  for (const sql::Type& type : instance->types) {
+    const bool is_trigger_row = table != nullptr && type.oid == table->RowTypeOid();
+    if (!is_trigger_row) binder::AddRowTypeLock(*options.catalog, type.oid, &instance->locks);
+  }
+  if (table == nullptr)
+    binder::AddRowTypeLock(*options.catalog, instance->result.oid, &instance->locks);
   instance->signature =
       routine->oid == 0 ? routine->name
                         : binder::RoutineSignature(*options.catalog, *routine, options.search_path);

@@ -41,6 +41,7 @@ struct Instance {
   std::vector<sql::Type> types;    // of the variables
   sql::Type result;                // a record type has its fields if there are OUT parameters
   std::vector<size_t> outputs;     // the variables that are OUT parameters
+  binder::RelationLocks locks;     // of the relations whose row types these are
   std::vector<Prepared> prepared;  // by Sql::id
   Converter converter;
   // Of a trigger: the variables that never differ, and the table that they were made for.

@@ -23,6 +23,18 @@ class NoVariables final : public binder::Variables {
   Conflict conflict() const override { return Conflict::kError; }
 };
 
+// Returns what `make` gives for a catalog that stays valid for its row types. A row variable of an
+// older definition would take the columns of `SELECT *` by position, and so the wrong ones.
+template <typename Make>
+SqlResult<std::shared_ptr<Instance>> LockedInstance(Host* host, const Make& make) {
+  for (;;) {
+    SQL_ASSIGN_OR_RETURN(std::shared_ptr<Instance> instance, make());
+    if (instance->locks.empty()) return instance;
+    SQL_RETURN_IF_ERROR(host->LockRelations(instance->locks));
+    if (host->Catalog()->number() == instance->catalog_number) return instance;
+  }
+}
+
 // Reads the rows of a store, which it may own.
 class StoredRows final : public sql::TableFunctionRows {
  public:
@@ -138,7 +150,7 @@ SqlStatus Runtime::Invoke(catalog::Oid oid, const Invocation& invocation, Datum*
   const bool switches = routine->security_definer || !routine->settings.empty();
   const auto run = [&]() -> SqlStatus {
     SQL_ASSIGN_OR_RETURN(const std::shared_ptr<Instance> instance,
-                         InstanceFor(routine, invocation));
+                         LockedInstance(host_, [&] { return InstanceFor(routine, invocation); }));
     CallSite site = invocation.site;
     site.atomic |= switches;
     return Frame(this, instance.get(), site).Run(out);
@@ -252,9 +264,10 @@ SqlStatus Runtime::RunBlock(const std::string& language, const std::string& sour
   routine->result = sql::oid::kVoid;
   routine->source = source;
   SQL_ASSIGN_OR_RETURN(std::shared_ptr<const Program> program, ParseRoutine(*routine));
-  SQL_ASSIGN_OR_RETURN(
-      const std::shared_ptr<Instance> instance,
-      MakeInstance(routine, std::move(program), {}, nullptr, host_->BindOptions()));
+  const auto make = [&] {
+    return MakeInstance(routine, program, {}, nullptr, host_->BindOptions());
+  };
+  SQL_ASSIGN_OR_RETURN(const std::shared_ptr<Instance> instance, LockedInstance(host_, make));
   Datum unused;
   return Frame(this, instance.get(), {.atomic = atomic}).Run(&unused);
 }

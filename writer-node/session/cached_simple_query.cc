@@ -28,7 +28,7 @@ bool Session::UseParameterizedPlan(std::string_view text, Portal* portal) {
   const PlanScope& scope = ScopeFor(*snapshot);
   auto query = manager_->plans().Parse(shape->text, shape->types, scope);
   if (!query.ok() || !IsPlanned(*(*query)->statement)) return false;
-  const auto planned = PlanFor(query->get(), snapshot, scope);
+  const auto planned = PlanFor(query->get(), snapshot, scope, kWithoutLocks);
   // The values could lead to a better plan, unless this one reads by whole keys only.
   if (!planned.ok() || !(*planned)->point_access_only) return false;
   const planner::Plan& plan = **planned;
@@ -73,7 +73,7 @@ sql::SqlStatus Session::RunParameterized(Portal* portal, bool auto_commit, Outco
   // A literal that does not fit its column is an error even if no row takes it.
   SQL_RETURN_IF_ERROR(UseLiteralText(portal));
   const catalog::SnapshotPtr snapshot = StatementCatalog();
-  return PlanFor(portal->query.get(), snapshot, ScopeFor(*snapshot)).status();
+  return PlanFor(portal->query.get(), snapshot, ScopeFor(*snapshot), kWithoutLocks).status();
 }
 
 }  // namespace borealis::session

@@ -2,10 +2,10 @@
 #include "writer-node/executor/copy.h"
 
 #include "writer-node/binder/bind_copy.h"
+#include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/planner/planner.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
-#include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
 namespace {
@@ -113,6 +113,7 @@ sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog, ExactCatalog());
   auto bound = binder::BindCopyStmt(stmt, BindOptionsFor(catalog, query.text));
   if (!bound.ok()) {
+    if (catalog::CatalogChangedDuringLock(*block_.txn())) return RunCopy(stmt, query, outcome);
     SQL_RETURN_IF_ERROR(RecordCatalogRead());
     return bound.status();
   }
@@ -124,9 +125,6 @@ sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound->statement)));
   SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *catalog));
   SQL_RETURN_IF_ERROR(CheckReadOnly(*plan));
-  SetLockTimeouts(settings_, block_.txn());
-  SQL_ASSIGN_OR_RETURN(const bool waited, LockPlanTables(block_.txn(), *plan, *catalog));
-  if (waited) return RunCopy(stmt, query, outcome);
   CopyTransfer transfer(*this, connection_, std::move(plan),
                         MakeExecContext(catalog, nullptr, false));
   const sql::SqlResult<uint64_t> rows = stmt.from ? transfer.Receive(std::move(*bound))

@@ -42,7 +42,7 @@ sql::SqlStatus RunExplain(const UtilityCall& call, const parser::ExplainStmt& st
     session.block.txn()->BeginStatement();
     SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, session.runner.ExactCatalog());
     SQL_ASSIGN_OR_RETURN(plan, PlanWithTypes(&inner.query, inner.param_types, snapshot,
-                                             session.runner.ScopeFor(*snapshot)));
+                                             session.runner.ScopeFor(*snapshot), kWithoutLocks));
     SQL_RETURN_IF_ERROR(session.runner.CheckPrivileges(*plan, *snapshot));
   }
   SQL_ASSIGN_OR_RETURN(profile.parallel_query,

@@ -44,14 +44,16 @@ sql::SqlStatus Session::CheckPrivileges(const planner::Plan& plan,
 
 // The answer follows from the plan, the catalog and the role alone, and GRANT, REVOKE and changes
 // of roles all give the catalog a new number.
-sql::SqlStatus Session::CheckQueryPrivileges(Query* query,
+sql::SqlStatus Session::CheckQueryPrivileges(Query* query, const planner::Plan& plan,
                                              const catalog::CatalogSnapshot& snapshot) {
   const std::pair<uint64_t, catalog::Oid> asked(snapshot.number(), current_role());
-  if (query->memo.allowed_for != asked) {
-    SQL_RETURN_IF_ERROR(CheckPlanPrivileges(*query->plan, snapshot, asked.second));
-    query->memo.allowed_for = asked;
+  // Another session may have planned the query again while this one waited.
+  const bool shared = query->plan.get() == &plan;
+  if (!shared || query->memo.allowed_for != asked) {
+    SQL_RETURN_IF_ERROR(CheckPlanPrivileges(plan, snapshot, asked.second));
+    if (shared) query->memo.allowed_for = asked;
   }
-  sequences_.NoteWrittenTables(*query->plan);
+  sequences_.NoteWrittenTables(plan);
   return {};
 }
 

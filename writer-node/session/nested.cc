@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "writer-node/session/session.h"
+#include "writer-node/session/table_locks.h"
 
 namespace borealis::session {
 namespace {
@@ -104,7 +105,8 @@ sql::SqlResult<planner::PlanRef> Session::PlanNested(const parser::Statement& st
                                                      std::string_view text) {
   SQL_ASSIGN_OR_RETURN(Portal portal, NestedPortal(statement, text, {}));
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
-  return PlanWithTypes(&portal.query, portal.param_types, snapshot, ScopeFor(*snapshot));
+  return PlanWithTypes(&portal.query, portal.param_types, snapshot, ScopeFor(*snapshot),
+                       LockForUtility(this));
 }
 
 }  // namespace borealis::session

@@ -113,7 +113,7 @@ catalog::ActivityRow Session::Activity() {
   if (waiting_) {
     row.wait_event_type = "Client";
     row.wait_event = "ClientRead";
-  } else if (block_.txn() != nullptr && block_.txn()->waits_for_lock()) {
+  } else if (block_.lock_holder() != nullptr && block_.lock_holder()->waits_for_lock()) {
     row.wait_event_type = "Lock";
   }
   row.application = settings_.Text(SettingId::kApplicationName);

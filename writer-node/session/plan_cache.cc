@@ -180,7 +180,8 @@ bool HasResultTypes(const planner::Plan& plan, const std::vector<uint32_t>& type
 }
 
 sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPtr& catalog,
-                                         const PlanScope& scope) {
+                                         const PlanScope& scope,
+                                         const binder::LockRelations& lock) {
   const auto stands = [&] {
     return PlanStands(*query->plan, *catalog) && !HasShadowedTable(*query->plan, *catalog, scope) &&
            query->planned_statistics == StatisticsOf(*query->plan, *catalog);
@@ -188,13 +189,16 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
   if (query->plan != nullptr && query->planned_scope == scope &&
       (query->planned_for == catalog->number() || stands())) {
     query->planned_for = catalog->number();
-    return query->plan;
+    planner::PlanRef plan = query->plan;  // another session may replace it during the wait
+    if (lock) SQL_RETURN_IF_ERROR(lock(plan->locks));
+    return plan;
   }
   binder::BindOptions options = MakeBindOptions(catalog, scope, query->text);
   options.param_types = query->given_types;
   options.variables = query->variables;
   options.inline_functions = true;
   options.of_cursor = query->of_cursor;
+  options.lock_relations = lock;
   SQL_ASSIGN_OR_RETURN(auto bound, binder::Bind(*query->statement, options));
   planner::PlannerOptions planning;
   planning.check_cancel = CancelCheckFor(scope, kPlanStepsPerCheck);
@@ -218,8 +222,9 @@ std::vector<uint32_t> ParamTypes(const planner::Plan& plan) {
 sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
                                                const std::vector<uint32_t>& param_types,
                                                const catalog::SnapshotPtr& catalog,
-                                               const PlanScope& scope) {
-  auto plan = PlanFor(query->get(), catalog, scope);
+                                               const PlanScope& scope,
+                                               const binder::LockRelations& lock) {
+  auto plan = PlanFor(query->get(), catalog, scope, lock);
   if ((*query)->variables != nullptr) return plan;
   // What is wrong may be just what was inferred.
   if (plan.ok() ? std::ranges::equal((*plan)->param_types, param_types, {}, &sql::Type::oid)
@@ -228,7 +233,7 @@ sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
   }
   QueryPtr own = MakeQuery((*query)->text, (*query)->statement, param_types);
   own->of_cursor = (*query)->of_cursor;
-  plan = PlanFor(own.get(), catalog, scope);
+  plan = PlanFor(own.get(), catalog, scope, lock);
   if (plan.ok()) *query = std::move(own);
   return plan;
 }

@@ -108,9 +108,12 @@ bool HasResultTypes(const planner::Plan& plan, const std::vector<uint32_t>& type
 inline bool PlanReturnsRows(const planner::Plan& plan) {
   return plan.command == planner::CommandKind::kSelect || plan.visible > 0;
 }
-// Makes or revalidates query->plan for the catalog and path. Errors of binding.
+// For a plan that is only looked at, and is made again with its locks before it runs.
+inline const binder::LockRelations kWithoutLocks;
+// Makes or revalidates query->plan for the catalog and path. Errors of binding. Neither is returned
+// before `lock` has succeeded for the relations that they follow from.
 sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPtr& catalog,
-                                         const PlanScope& scope);
+                                         const PlanScope& scope, const binder::LockRelations& lock);
 // Of $1...
 std::vector<uint32_t> ParamTypes(const planner::Plan& plan);
 // The same for parameters whose types are settled. Where this catalog would infer others, *query
@@ -118,7 +121,8 @@ std::vector<uint32_t> ParamTypes(const planner::Plan& plan);
 sql::SqlResult<planner::PlanRef> PlanWithTypes(QueryPtr* query,
                                                const std::vector<uint32_t>& param_types,
                                                const catalog::SnapshotPtr& catalog,
-                                               const PlanScope& scope);
+                                               const PlanScope& scope,
+                                               const binder::LockRelations& lock);
 
 class PlanCache {
  public:

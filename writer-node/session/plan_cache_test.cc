@@ -14,7 +14,7 @@ TEST(PlanCache, KeepsPlansAndNoCatalogs) {
   PlanCache cache(10);
   auto query = cache.Parse("SELECT a FROM t", {}, path);
   ASSERT_TRUE(query.ok());
-  const auto plan = PlanFor(query->get(), tables.snapshot(), path);
+  const auto plan = PlanFor(query->get(), tables.snapshot(), path, kWithoutLocks);
   ASSERT_TRUE(plan.ok());
   EXPECT_EQ((*query)->planned_for, tables.snapshot()->number());
 
@@ -22,12 +22,12 @@ TEST(PlanCache, KeepsPlansAndNoCatalogs) {
   ASSERT_EQ(tables.Run("CREATE TABLE u (a int PRIMARY KEY)"), "");
   EXPECT_TRUE(old.expired());
   EXPECT_NE((*query)->planned_for, tables.snapshot()->number());
-  const auto again = PlanFor(query->get(), tables.snapshot(), path);
+  const auto again = PlanFor(query->get(), tables.snapshot(), path, kWithoutLocks);
   ASSERT_TRUE(again.ok());
   EXPECT_EQ(*again, *plan);
 
   ASSERT_EQ(tables.Run("CREATE INDEX ON t (a)"), "");
-  const auto anew = PlanFor(query->get(), tables.snapshot(), path);
+  const auto anew = PlanFor(query->get(), tables.snapshot(), path, kWithoutLocks);
   ASSERT_TRUE(anew.ok());
   EXPECT_NE(*anew, *plan);
 }

@@ -39,7 +39,7 @@ void RunningStatement::Interrupt(Reason reason) {
   if (!running_ || (cancelled() && reason != Reason::kTerminate)) return;
   reason_ = reason;
   event_.NotifyAll();
-  if (block_.txn() != nullptr) block_.txn()->Cancel();
+  if (block_.lock_holder() != nullptr) block_.lock_holder()->Cancel();
 }
 
 void RunningStatement::Terminate() {

@@ -25,6 +25,7 @@ class Session::CommitHooks final : public TransactionHooks {
   sql::SqlStatus BeforeCommit() override {
     if (session_->block_.txn()->has_writes()) commit_began_ = Now();
     if (!executor::HasDeferredChecks(session_->block_.txn())) return {};
+    SetLockTimeouts(session_->settings_, session_->block_.txn());
     return executor::CheckDeferredConstraints(
         session_->MakeExecContext(session_->StatementCatalog(), nullptr, false));
   }
@@ -206,6 +207,7 @@ bool Session::HandleMessage(const pgwire::Message& message) {
 }
 
 void Session::ReadyForQuery() {
+  block_.DropEarlyTxn();
   SendLockReleases(services_);
   DeliverNotifications(/*catch_up=*/true);
   output_.ReportSettings();

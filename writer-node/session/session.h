@@ -54,7 +54,8 @@ class Session final : private StatementRunner {
   friend class ReplicationSession;
   friend class PooledSession;
   friend class SessionState;
-  class CommitHooks;  // session.cc
+  class CommitHooks;    // session.cc
+  class PortalPlanner;  // portal_planner.h
 
   using Work = std::function<SqlStatus(Outcome*)>;
 
@@ -65,7 +66,8 @@ class Session final : private StatementRunner {
   SqlStatus CheckPrivileges(const planner::Plan& plan,
                             const catalog::CatalogSnapshot& snapshot) override;
   // Does the same for the query's plan, once for each catalog and role.
-  SqlStatus CheckQueryPrivileges(Query* query, const catalog::CatalogSnapshot& snapshot);
+  SqlStatus CheckQueryPrivileges(Query* query, const planner::Plan& plan,
+                                 const catalog::CatalogSnapshot& snapshot);
 
   // ---- other_sessions.cc
   SqlStatus RequireNoSessionsIn(const catalog::DatabaseDescriptor& database,
@@ -140,13 +142,6 @@ class Session final : private StatementRunner {
   SqlStatus RunPlanned(Portal* portal, int64_t limit, bool auto_commit, Outcome* outcome,
                        const RowSink& sink) override;
   SqlStatus StartPlanned(Portal* portal, bool auto_commit) override;
-  struct PlanChoice;
-  SqlStatus UseExactCatalog(PlanChoice* choice);
-  // Returns null if the statement has to be planned again for choice->snapshot.
-  SqlResult<planner::PlanRef> PlanPortal(Portal* portal, bool auto_commit, PlanChoice* choice);
-  // Returns false, with nothing done, in the same case.
-  SqlResult<bool> StartPlan(Portal* portal, const planner::PlanRef& plan, bool auto_commit,
-                            PlanChoice* choice);
   SqlStatus CheckReadOnly(const planner::Plan& plan) const;
   executor::ExecContext MakeExecContext(const catalog::SnapshotPtr& snapshot,
                                         const std::vector<sql::Datum>* params,

@@ -1,34 +1,57 @@
 #include "writer-node/session/table_locks.h"
 
+#include <algorithm>
+
 #include "common/env/fiber.h"
 #include "common/locks/client.h"
-#include "writer-node/binder/privileges.h"
+#include "common/sql/sqlstate.h"
+#include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/executor/executor.h"
 
 namespace borealis::session {
 
-sql::SqlResult<bool> LockPlanTables(txn::Txn* txn, const planner::Plan& plan,
-                                    const catalog::CatalogSnapshot& catalog) {
-  using wire::LockKind;
-  const env::Duration waited = txn->lock_wait();
-  const auto lock = [&](const catalog::TablePtr& table, LockKind mode) {
-    if (table == nullptr || table->is_virtual) return sql::SqlStatus();
-    return executor::FromTxn(txn->LockTable(table->id, mode), *txn, &catalog);
+sql::SqlStatus RelationLocker::Lock(const binder::RelationLocks& locks) {
+  if (status_.ok()) status_ = LockAndCompare(locks);
+  return status_;
+}
+
+sql::SqlStatus RelationLocker::LockAndCompare(const binder::RelationLocks& locks) {
+  for (const binder::RelationLock& lock : locks) {
+    const Status locked = txn_->LockTable(lock.relation->id, lock.mode);
+    if (!locked.ok()) return executor::FromTxn(locked, *txn_, bound_to_);
+  }
+  const Version granted = txn_->TableLockVersion();
+  if (granted <= bound_at_ || !may_renew_ || locks.empty()) return {};
+  SQL_ASSIGN_OR_RETURN_BASE(const catalog::SnapshotPtr now, catalog_->At(granted));
+  // The transaction's own DDL is no change by others.
+  catalog::SnapshotPtr before;
+  if (txn_->system_writes() != 0) {
+    SQL_ASSIGN_OR_RETURN_BASE(before, catalog_->At(bound_at_));
+  }
+  outdated_ = std::ranges::any_of(locks, [&](const binder::RelationLock& lock) {
+    const auto find = [&lock](const catalog::SnapshotPtr& catalog) {
+      return catalog->ForDatabase(lock.relation->database)->FindTable(lock.relation->id);
+    };
+    const catalog::TablePtr was = before != nullptr ? find(before) : lock.relation;
+    const catalog::TablePtr is = find(now);
+    return was != is && (was == nullptr || is == nullptr || !(*was == *is));
+  });
+  if (!outdated_) return {};
+  return {sql::sqlstate::kSerializationFailure,
+          "could not serialize access: a table of the statement was changed"};
+}
+
+binder::LockRelations LockForUtility(StatementContext* context) {
+  return [context](const binder::RelationLocks& locks) -> sql::SqlStatus {
+    txn::Txn* const txn = context->txn();
+    SetLockTimeouts(context->settings(), txn);
+    for (const binder::RelationLock& lock : locks) {
+      const Status locked = catalog::LockForChange(context->services().catalog, txn,
+                                                   lock.relation->id, lock.mode, IndexId());
+      if (!locked.ok()) return executor::FromTxn(locked, *txn, nullptr);
+    }
+    return {};
   };
-  // FOR UPDATE and FOR SHARE need the privilege to update. What WITH changes gets its stronger lock
-  // with its first write.
-  const LockKind to_change =
-      plan.command == planner::CommandKind::kSelect ? LockKind::kRowShare : LockKind::kRowExclusive;
-  for (const binder::RequiredPrivilege& needed : plan.privileges) {
-    if (needed.privileges == binder::kNeedsSelect) continue;
-    SQL_RETURN_IF_ERROR(lock(catalog.FindTableByOid(needed.object), to_change));
-  }
-  for (const binder::RequiredPrivilege& needed : plan.privileges) {
-    SQL_RETURN_IF_ERROR(lock(catalog.FindTableByOid(needed.object), LockKind::kAccessShare));
-  }
-  if (waited == txn->lock_wait()) return false;
-  txn->AdvanceSnapshot();
-  return true;
 }
 
 void SendLockReleases(const Services& services) {

@@ -44,21 +44,15 @@ env::WallTime TransactionBlock::started() const {
   return state_ == State::kIdle ? clock_->Wall() : started_;
 }
 
-SqlStatus TransactionBlock::Start(State state) {
-  const std::string isolation = settings_->Text(SettingId::kDefaultTransactionIsolation);
-  SQL_ASSIGN_OR_RETURN(isolation_, IsolationFromText(isolation));
-  read_only_ = settings_->Bool(SettingId::kDefaultTransactionReadOnly) ||
-               settings_->Bool(SettingId::kInHotStandby);
-  settings_->SetInternal(SettingId::kTransactionIsolation, isolation);
-  settings_->SetInternal(SettingId::kTransactionReadOnly, read_only_ ? "on" : "off");
-  settings_->SetInternal(SettingId::kTransactionDeferrable,
-                         settings_->Text(SettingId::kDefaultTransactionDeferrable));
+SqlResult<txn::TxnOptions> TransactionBlock::DefaultOptions() const {
   txn::TxnOptions options;
-  options.isolation = isolation_;
+  SQL_ASSIGN_OR_RETURN(options.isolation,
+                       IsolationFromText(settings_->Text(SettingId::kDefaultTransactionIsolation)));
   options.consistency = settings_->Text(SettingId::kReadConsistency) == "local"
                             ? txn::ReadConsistency::kLocal
                             : txn::ReadConsistency::kStrong;
-  options.read_only = read_only_;
+  options.read_only = settings_->Bool(SettingId::kDefaultTransactionReadOnly) ||
+                      settings_->Bool(SettingId::kInHotStandby);
   options.quorum_wait = std::chrono::milliseconds(settings_->Int(SettingId::kQuorumWait));
   options.lock_timeout = std::chrono::milliseconds(settings_->Int(SettingId::kLockTimeout));
   options.bytes_max = static_cast<size_t>(settings_->Int(SettingId::kBytesMax)) * 1024;
@@ -66,7 +60,32 @@ SqlStatus TransactionBlock::Start(State state) {
   options.waits = settings_->Text(SettingId::kLocks) == "wait";
   options.min_version = last_commit_;
   options.gate = gate_;
-  txn_ = txns_->Begin(options);
+  return options;
+}
+
+SqlResult<txn::Txn*> TransactionBlock::TxnToLockIn(bool may_begin) {
+  if (state_ == State::kIdle && early_txn_ == nullptr && may_begin) {
+    SQL_ASSIGN_OR_RETURN(const txn::TxnOptions options, DefaultOptions());
+    early_txn_ = txns_->Begin(options);
+  }
+  return state_ == State::kFailed ? nullptr : lock_holder();
+}
+
+SqlStatus TransactionBlock::Start(State state) {
+  SQL_ASSIGN_OR_RETURN(const txn::TxnOptions options, DefaultOptions());
+  txn_ = std::move(early_txn_);
+  isolation_ = options.isolation;
+  read_only_ = options.read_only;
+  settings_->SetInternal(SettingId::kTransactionIsolation,
+                         settings_->Text(SettingId::kDefaultTransactionIsolation));
+  settings_->SetInternal(SettingId::kTransactionReadOnly, read_only_ ? "on" : "off");
+  settings_->SetInternal(SettingId::kTransactionDeferrable,
+                         settings_->Text(SettingId::kDefaultTransactionDeferrable));
+  // The server's defaults may have changed between two messages.
+  if (txn_ == nullptr || txn_->options().isolation != isolation_ ||
+      txn_->options().read_only != read_only_) {
+    txn_ = txns_->Begin(options);
+  }
   started_ = clock_->Wall();
   has_ddl_ = has_queried_ = false;
   state_ = state;
@@ -94,6 +113,7 @@ SqlStatus TransactionBlock::CheckUsable() const {
 
 void TransactionBlock::End(bool committed) {
   txn_.reset();  // rolls back what is still active
+  early_txn_.reset();
   points_.clear();
   as_of_.clear();
   has_ddl_ = false;
@@ -104,9 +124,8 @@ void TransactionBlock::End(bool committed) {
   locks_->EndTransaction();  // last: whoever gets them sees what was committed
 }
 
-// A block with savepoints keeps its transaction, as ROLLBACK TO may take it up again; the executor
-// has undone the statement itself. Without one the locks go at once: nothing can bring the
-// transaction back.
+// A block with savepoints keeps its transaction, as ROLLBACK TO may take it up again. That undoes
+// at least what came after the last one, so those locks go at once. Without a savepoint all do.
 void TransactionBlock::Fail() {
   if (state_ == State::kImplicit || state_ == State::kIdle) return End(false);
   state_ = State::kFailed;
@@ -115,6 +134,9 @@ void TransactionBlock::Fail() {
     txn_->Rollback();
     txn_.reset();
     locks_->EndTransaction();
+  } else if (!points_.empty()) {
+    if (txn_->active()) txn_->RollbackTo(points_.back().savepoint);
+    locks_->RollbackTo(points_.back().locks);
   }
 }
 

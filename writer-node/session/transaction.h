@@ -66,6 +66,13 @@ class TransactionBlock {
   pgwire::TransactionStatus status() const;
   // Null in kIdle, and in kFailed unless a savepoint can bring it back.
   txn::Txn* txn() { return txn_.get(); }
+  // Returns the transaction in which a statement that is only being described takes its locks; null
+  // if there is none. With `may_begin` an idle session gets one ahead of its first statement, which
+  // takes it over. Until then it is no transaction to anybody else, and DropEarlyTxn() ends it.
+  sql::SqlResult<txn::Txn*> TxnToLockIn(bool may_begin);
+  void DropEarlyTxn() { early_txn_.reset(); }
+  // Returns the one of the two that exists, or null.
+  txn::Txn* lock_holder() { return txn_ != nullptr ? txn_.get() : early_txn_.get(); }
   // Of the first statement; now when idle.
   env::WallTime started() const;
   bool read_only() const { return read_only_ || !as_of_.empty(); }
@@ -144,6 +151,7 @@ class TransactionBlock {
     AdvisoryLocks::Mark locks = 0;
     bool read_only = false;
   };
+  sql::SqlResult<txn::TxnOptions> DefaultOptions() const;
   sql::SqlStatus Start(State state);
   sql::SqlStatus FinishCommit(const catalog::CatalogSnapshot* names);
   void End(bool committed);
@@ -161,6 +169,7 @@ class TransactionBlock {
   const Warn warn_;
   State state_ = State::kIdle;
   std::unique_ptr<txn::Txn> txn_;
+  std::unique_ptr<txn::Txn> early_txn_;  // only in kIdle
   txn::Isolation isolation_ = txn::Isolation::kRepeatableRead;
   bool read_only_ = false;
   std::string as_of_;

@@ -2,6 +2,7 @@
 #include "writer-node/executor/deferred.h"
 #include "writer-node/executor/deferred_triggers.h"
 #include "writer-node/session/pooling/pooled_session.h"
+#include "writer-node/session/table_locks.h"
 #include "writer-node/session/utility.h"
 
 namespace borealis::session {
@@ -53,6 +54,7 @@ sql::SqlStatus RunSetConstraints(const UtilityCall& call, const parser::SetConst
   StatementRunner& runner = call.session.runner;
   call.WarnOutsideBlock("SET CONSTRAINTS");
   runner.txn()->BeginStatement();
+  SetLockTimeouts(runner.settings(), runner.txn());
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, runner.ExactCatalog());
   const executor::ExecContext context = runner.MakeExecContext(snapshot, nullptr, false);
   const std::vector<std::string> path = runner.functions().SearchPath(/*with_implicit=*/true);

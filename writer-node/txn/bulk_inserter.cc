@@ -20,12 +20,12 @@ constexpr size_t kEntriesPerYield = 32;
 
 bool BulkInserter::NeedsLeaderLock(ByteView key) {
   return txn_.WaitsFor(key) &&
-         txn_.locker_->NeedsRow(key, wire::LockKind::kUpdate, /*protect=*/false);
+         txn_.locker_->NeedsRow(key, wire::LockKind::kNoKeyUpdate, /*protect=*/false);
 }
 
 // Without a snapshot the ordinary way locks first, and so sees what a lock's holder has left.
 bool BulkInserter::MayTake(ByteView unique_key) {
-  return txn_.has_snapshot_ && (unique_key.empty() || !NeedsLeaderLock(unique_key));
+  return txn_.has_snapshot() && (unique_key.empty() || !NeedsLeaderLock(unique_key));
 }
 
 bool BulkInserter::AreUntouched(std::span<const Entry> entries, Index* index) const {
@@ -149,6 +149,10 @@ Result<bool> BulkInserter::TryInsert(Batch* batch) {
   ASSIGN_OR_RETURN(const bool free, AreFree(unique));
   if (!free) return false;
   const uint64_t base = txn_.snapshot_.value();
+  if (txn_.WaitsFor(any_key)) {
+    for (const Entry& entry : unique) txn_.locker_->NoteNewKey(entry.key, txn_.buffer_->position());
+    txn_.locker_->PublishNewKeys();
+  }
   RETURN_IF_ERROR(Write(unique, AccessKind::kUpdate, base));
   RETURN_IF_ERROR(Write(batch->row_ids, AccessKind::kUpdate, base));
   RETURN_IF_ERROR(Write(batch->unchecked, AccessKind::kWriteUnchecked, base));

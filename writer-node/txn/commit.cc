@@ -23,8 +23,10 @@ bool Txn::has_writes() const {
 // SHARE and above cover READ. The cover must not be younger. An unchecked write conflicts with READ
 // only, and needs no exception here: a key's index decides for all writers whether it is locked or
 // written unchecked, never both.
-void Txn::AddAccesses(ByteView key, const KeyAccess& access, wire::RequestBuilder* writes,
-                      wire::RequestBuilder* reads) {
+void Txn::AddAccesses(ByteView key, KeyAccess access, wire::RequestBuilder* writes,
+                      wire::RequestBuilder* reads) const {
+  if (locker_ != nullptr && locker_->renews_bases() && WaitsFor(key))
+    locker_->RenewBasesOf(key, &access);
   uint64_t covered_from = KeyAccess::kNoBase;  // the oldest base of a stronger lock
   for (int k = 4; k >= 1; --k) {
     const auto kind = static_cast<AccessKind>(k);

@@ -42,11 +42,12 @@ void Txn::NoteRead(ByteView start, ByteView end) {
                          options_.reads_max);
 }
 
-void Txn::CertifyReadsOf(TableId table) {
-  if (std::find(certified_tables_.begin(), certified_tables_.end(), table) ==
-      certified_tables_.end()) {
-    certified_tables_.push_back(table);
-  }
+Status Txn::GuardRange(ByteView start, ByteView end) {
+  if (RecordsReads() || !waits()) return AddReadRange(start, end);
+  RETURN_IF_ERROR(EnsureSnapshot().status());
+  const auto [range, is_new] = guarded_.try_emplace({Bytes(start), Bytes(end)}, snapshot_.value());
+  if (is_new) OnUndo([this, range] { guarded_.erase(range); });
+  return Status::Ok();
 }
 
 std::vector<TableId> Txn::AlteredTables() const {
@@ -64,14 +65,15 @@ std::vector<TableId> Txn::AlteredTables() const {
 
 void Txn::CertifyReadsOfAlteredTables() {
   std::vector<TableId> tables = AlteredTables();
-  // In read committed, DDL reads after it has its lock, and the log checks that. Earlier reads
-  // count only for DDL that discards data, which asks for it by CertifyReadsOf.
+  // In read committed, DDL reads after it has its lock, and the log checks that.
   if (waits() && options_.isolation == Isolation::kReadCommitted) {
     std::erase_if(tables, [this](TableId table) {
       return locker_->HoldsTable(table, wire::LockKind::kTableShare);
     });
   }
-  tables.insert(tables.end(), certified_tables_.begin(), certified_tables_.end());
+  for (const auto& [range, base] : guarded_) {
+    reads_.Add(range.first, range.second, base, options_.reads_max);
+  }
   for (const TableId table : tables) {
     const Bytes first = wire::MakeKeyPrefix(wire::Keyspace::kUser, table, IndexId(0));
     for (auto it = fetched_.ranges().lower_bound(first);

@@ -5,12 +5,12 @@
 namespace borealis::txn {
 
 Status Txn::UseSnapshot(Version version, bool ageless) {
-  if (had_snapshot_ || reads_past() || options_.isolation == Isolation::kReadCommitted) {
+  if (had_snapshot() || reads_past() || options_.isolation == Isolation::kReadCommitted) {
     return InvalidArgument("only a transaction's first and lasting snapshot can be chosen");
   }
   snapshot_ = version;
   snapshot_ageless_ = ageless;
-  has_snapshot_ = had_snapshot_ = snapshot_strong_ = true;
+  snapshot_state_ = SnapshotState::kStrong;
   // It is no statement's own, so none is run again under a newer one.
   snapshot_statement_ = UINT64_MAX;
   manager_->active_[this] = {snapshot_, std::nullopt};

@@ -4,6 +4,7 @@
 
 #include "common/base/checksum.h"
 #include "common/locks/ranges.h"
+#include "writer-node/txn/write_buffer.h"
 
 namespace borealis::txn {
 namespace {
@@ -31,6 +32,7 @@ TableId NameLockId(ByteView name_key) {
 
 Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
                                       Version snapshot) {
+  const bool of_table = !wire::IsRowLock(items[0].kind);
   std::optional<locks::LockAnswer> answer;
   client_->Acquire(owner_, {std::move(items), policy, snapshot, options_->deadlock_timeout},
                    [this, &answer](locks::LockAnswer given) {
@@ -46,6 +48,7 @@ Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::L
     // version would make the next statement wait for the stream.
     const bool unchanged = snapshot && answer->items.empty();
     version_ = std::max(version_, unchanged ? snapshot : answer->version);
+    if (of_table) table_version_ = std::max(table_version_, answer->version);
   }
   return *std::move(answer);
 }
@@ -92,8 +95,10 @@ void Locker::BeginStatement(bool nested) {
 
 bool Locker::TryWeakLock(TableId table, wire::LockKind kind) {
   const std::optional<Version> granted = client_->TryWeakLock(owner_, table, kind);
-  if (granted) version_ = std::max(version_, *granted);
-  return granted.has_value();
+  if (!granted) return false;
+  version_ = std::max(version_, *granted);
+  table_version_ = std::max(table_version_, *granted);
+  return true;
 }
 
 bool Locker::HoldsTable(TableId table, wire::LockKind kind) const {
@@ -185,8 +190,14 @@ void Locker::NoteRows(RowLockBatch batch) {
   if (table.rows_cost >= kRowLocksMax) return Widen(batch);
   for (size_t i = 0; i < batch.items.size(); ++i) {
     table.rows_cost += LockCost(batch.items[i].key);
-    taken_.push_back({std::move(batch.items[i]), batch.positions[i]});
+    taken_.push_back({std::move(batch.items[i]), batch.positions[i], batch.snapshot});
   }
+}
+
+void Locker::NoteNewKey(ByteView key, Savepoint position) {
+  const TableId table = wire::LockedTable(key);
+  if (complete_ || tables_[table].rows_cost < kRowLocksMax) return;
+  runs_.Add(key, position);
 }
 
 // Each row was waited for by itself. Only then is its lock replaced, by one range for each index.
@@ -239,6 +250,7 @@ void Locker::DropQueuedFrom(Savepoint position) {
 // Between two statements all locks are granted, so no later one stands before such a position.
 void Locker::ReleaseFrom(Savepoint position) {
   DropQueuedFrom(position);
+  runs_.ReleaseFrom(position);
   std::vector<wire::LockItem> items;
   std::erase_if(ranges_, [&](const auto& entry) {
     const Range& range = entry.second;
@@ -246,7 +258,7 @@ void Locker::ReleaseFrom(Savepoint position) {
     items.push_back({locks::RangeKey(range.first, range.last), entry.first.second});
     return true;
   });
-  for (; !taken_.empty() && taken_.back().position >= position; taken_.pop_back()) {
+  for (; taken_.size() > kept_ && taken_.back().position >= position; taken_.pop_back()) {
     wire::LockItem& item = taken_.back().item;
     Table& table = tables_.at(wire::LockedTable(item.key));
     if (wire::IsRowLock(item.kind)) {
@@ -256,24 +268,70 @@ void Locker::ReleaseFrom(Savepoint position) {
     }
     items.push_back(std::move(item));
   }
+  renewed_ = std::min(renewed_, taken_.size());
   if (!items.empty()) client_->Release(owner_, items);
 }
 
 bool Locker::KeepFrom(Savepoint position) {
   DropQueuedFrom(position);
+  runs_.ReleaseFrom(position);
   busy_.clear();
   for (auto& [id, range] : ranges_) {
     if (range.position) range.position = std::min(*range.position, position);
   }
   auto it = taken_.rbegin();
-  for (; it != taken_.rend() && it->position >= position; ++it) it->position = position;
+  const auto kept = taken_.rend() - static_cast<ptrdiff_t>(kept_);
+  for (; it != kept && it->position >= position; ++it) it->position = position;
   return it != taken_.rbegin() || !ranges_.empty();
 }
 
 void Locker::KeepAll() {
-  taken_.clear();
+  kept_ = taken_.size();
+  runs_.KeepAll();
   for (auto& [id, range] : ranges_) range.position.reset();
   for (RowLockBatch& batch : queue_) std::ranges::fill(batch.positions, 0);
+}
+
+// ---- bases
+
+void Locker::PassLocksToRenewal() {
+  for (; renewed_ < taken_.size(); ++renewed_) {
+    const Taken& taken = taken_[renewed_];
+    if (wire::IsRowLock(taken.item.kind)) renewal_->Add(taken.item, taken.unchanged_from);
+  }
+}
+
+void Locker::RenewBases() {
+  if (!options_->waits || !std::exchange(met_by_renewal_, true)) return;
+  if (renewal_ == nullptr) renewal_ = std::make_unique<BaseRenewal>(client_);
+  PassLocksToRenewal();
+  renewal_->Tick();
+}
+
+void Locker::PrepareRenewedBases() {
+  if (renewal_ != nullptr) PassLocksToRenewal();
+}
+
+// An existing key is locked in the mode of its write. So while every key has a lock of its own, a
+// put under UPDATE without that lock adds a key. Nobody can take KEY SHARE on a key that is not
+// there, so the proof for NO KEY UPDATE covers it. One without any lock is a row id, which no other
+// transaction can know.
+void Locker::RenewBasesOf(ByteView key, KeyAccess* access) const {
+  using enum wire::LockKind;
+  const std::optional<wire::LockKind> strongest = renewal_->StrongestLock(key);
+  const bool is_new = complete_ && access->op == wire::Op::kPut && strongest != kUpdate &&
+                      !HoldsTable(wire::LockedTable(key), kExclusive);
+  for (const wire::LockKind kind : {kKeyShare, kShare, kNoKeyUpdate, kUpdate}) {
+    uint64_t& base = access->base_of(static_cast<AccessKind>(kind));
+    if (base == KeyAccess::kNoBase) continue;
+    if (kind != kUpdate || !is_new) {
+      base = renewal_->Renewed(key, kind, Version(base)).value();
+    } else if (strongest) {
+      base = renewal_->Renewed(key, kNoKeyUpdate, Version(base)).value();
+    } else {
+      base = std::max(base, client_->leader_version().value());
+    }
+  }
 }
 
 }  // namespace borealis::txn

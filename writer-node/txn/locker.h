@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -12,6 +13,8 @@
 #include "common/env/fiber.h"
 #include "common/locks/certified.h"
 #include "common/locks/client.h"
+#include "writer-node/txn/base_renewal.h"
+#include "writer-node/txn/key_runs.h"
 #include "writer-node/txn/lock_ids.h"
 #include "writer-node/txn/txn.h"
 
@@ -66,8 +69,11 @@ class Locker {
   void Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot);
   bool queue_is_full() const;
   std::vector<RowLockBatch> TakeQueue();
-  // Records a batch that was granted.
+  // Records a batch that was granted. Its rows are unchanged from its snapshot on.
   void NoteRows(RowLockBatch batch);
+  // Past the bound, inserted keys are locked in runs, from the next PublishNewKeys() on.
+  void NoteNewKey(ByteView key, Savepoint position);
+  void PublishNewKeys() { runs_.Publish(); }
   // Keys that SKIP LOCKED has learnt to be locked during this statement.
   void NoteBusy(const std::vector<wire::LockItem>& items);
   bool IsBusy(ByteView key, wire::LockKind kind) const;
@@ -78,12 +84,22 @@ class Locker {
   bool KeepFrom(Savepoint position);
   void KeepAll();
 
+  // ---- the bases of a long transaction (base_renewal.h)
+  // Is called once a second, also while the transaction's fiber is blocked.
+  void RenewBases();
+  bool renews_bases() const { return renewal_ != nullptr; }
+  // Requires that no further lock is taken. RenewBasesOf() may be called afterwards.
+  void PrepareRenewedBases();
+  void RenewBasesOf(ByteView key, KeyAccess* access) const;
+
   // Lets the leader release the locks as soon as the transaction with this sequence commits.
   void Committing(uint64_t sequence) { client_->Committing(owner_, sequence); }
   void set_incomplete() { complete_ = false; }
   void set_committed(Version version) { committed_ = version; }
   // Returns a version that covers what earlier holders of its locks have committed.
   Version version() const { return version_; }
+  // Returns the same for its table locks alone.
+  Version table_version() const { return table_version_; }
   Version catalog_version() const { return client_->catalog_version(); }
   env::Duration waited() const { return waited_; }
   bool waiting() const { return wakeup_ != nullptr; }
@@ -96,6 +112,7 @@ class Locker {
   struct Taken {
     wire::LockItem item;
     Savepoint position = 0;
+    Version unchanged_from = {};  // of a row lock
   };
   struct Range {
     Bytes first;
@@ -107,17 +124,24 @@ class Locker {
   Status Await(const std::optional<locks::LockAnswer>& answer);
   void Widen(const RowLockBatch& batch);
   void DropQueuedFrom(Savepoint position);
+  void PassLocksToRenewal();
 
   locks::Client* const client_;
   const TxnOptions* const options_;
   const locks::Owner owner_;
   std::map<TableId, Table> tables_;
-  std::vector<Taken> taken_;  // those that a savepoint can release
+  std::vector<Taken> taken_;
+  size_t kept_ = 0;     // no savepoint can release so many of the first of them
+  size_t renewed_ = 0;  // renewal_ knows so many
+  KeyRuns runs_{client_, owner_};
+  std::unique_ptr<BaseRenewal> renewal_;  // null until the transaction is a second old
+  bool met_by_renewal_ = false;
   std::map<RangeId, Range> ranges_;
   std::vector<RowLockBatch> queue_;
   std::map<Bytes, wire::LockKind, std::less<>> queued_;  // the strongest mode of each key
   std::map<Bytes, wire::LockKinds, std::less<>> busy_;
   Version version_;
+  Version table_version_;
   Version committed_;
   bool complete_ = true;  // every row that was accessed has a lock of its own
   bool cancelled_ = false;

@@ -110,6 +110,7 @@ Status Txn::LockTable(TableId table, LockKind mode, WaitPolicy policy, IndexId r
                      Ask({item}, wait ? LockPolicy::kWait : LockPolicy::kNoWait, Version()));
     if (answer.outcome != LockOutcome::kGranted) {
       conflict_ = ConflictOn(item);
+      conflict_->refused = true;
       return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
                   "could not obtain lock on relation");
     }
@@ -150,7 +151,7 @@ Status Txn::UseDefinition(TableId table, bool may_change) {
   }
   const bool safe = !may_change && options_.isolation == Isolation::kReadCommitted &&
                     locker_->HoldsTable(table, LockKind::kAccessShare) &&
-                    (!has_snapshot_ || LockVersion() <= snapshot_);
+                    (!has_snapshot() || LockVersion() <= snapshot_);
   return AddRead(locks::DefinitionMarker(table, /*unlocked=*/safe));
 }
 
@@ -170,8 +171,8 @@ Status Txn::LockReachedTable(TableId table, LockKind mode) {
   if (locker_ == nullptr || locker_->HoldsTable(table, mode)) return Status::Ok();
   const env::Duration waited = locker_->waited();
   RETURN_IF_ERROR(LockTable(table, mode));
-  if (waited != locker_->waited() && has_snapshot_ && locker_->version() > snapshot_ &&
-      scopes_.open > 0 && MayRunAgain()) {
+  if (waited != locker_->waited() && has_snapshot() && locker_->version() > snapshot_ &&
+      InRestartScope() && MayRunAgain()) {
     scopes_.changed.try_emplace(scopes_.newest, ConflictOn({wire::TableLockKey(table), mode}));
   }
   return Status::Ok();
@@ -188,34 +189,50 @@ Version Txn::LockVersion() const {
   return locker_ != nullptr ? locker_->version() : Version();
 }
 
-// A version above a strong snapshot is strong, too.
+Version Txn::TableLockVersion() const {
+  return locker_ != nullptr ? locker_->table_version() : Version();
+}
+
+// Requires a snapshot. A version above a strong one is strong, too.
 void Txn::MoveSnapshot(Version version) {
   snapshot_ = version;
-  has_snapshot_ = true;
   snapshot_too_old_ = false;
   snapshot_statement_ = statement_;
   manager_->active_[this] = {snapshot_, std::nullopt};
 }
 
+bool Txn::owns_snapshot() const {
+  return has_snapshot() && !reads_past() &&
+         (options_.isolation == Isolation::kReadCommitted || snapshot_statement_ == statement_);
+}
+
 bool Txn::AdvanceSnapshot() {
-  const bool own =
-      options_.isolation == Isolation::kReadCommitted || snapshot_statement_ == statement_;
-  if (!has_snapshot_ || !own || reads_past() || LockVersion() <= snapshot_) return false;
+  if (!owns_snapshot() || LockVersion() <= snapshot_) return false;
   MoveSnapshot(LockVersion());
   return true;
 }
 
 void Txn::DropSnapshot() {
-  has_snapshot_ = had_snapshot_ = snapshot_strong_ = false;
+  snapshot_state_ = SnapshotState::kNone;
   snapshot_ = Version();
 }
 
 // ---- rows
 
-Result<bool> Txn::LockRow(ByteView key, AccessKind mode, WaitPolicy policy) {
-  if (!WaitsFor(key)) return Lock(key, mode, policy);
+Status Txn::LockNewKey(ByteView key, AccessKind mode) {
+  if (!WaitsFor(key)) return Lock(key, mode).status();
   RETURN_IF_ERROR(CheckWritable());
-  return LockAcrossWriters(key, mode, policy, /*protect=*/true);
+  return LockAcrossWriters(key, mode, WaitPolicy::kWait, /*protect=*/false).status();
+}
+
+// Across writers NO KEY UPDATE is enough for a new key: it keeps other inserts out, and nobody
+// holds KEY SHARE on a key that is not there, except by a range. The write is certified as UPDATE.
+Status Txn::LockForWrite(ByteView key, bool exists, AccessKind kind) {
+  if (exists || !WaitsFor(key)) return Lock(key, kind).status();
+  if (!row_id_index_.empty() && key.starts_with(row_id_index_)) return Status::Ok();
+  RETURN_IF_ERROR(LockNewKey(key, AccessKind::kNoKeyUpdate));
+  locker_->NoteNewKey(key, buffer_->position());
+  return Status::Ok();
 }
 
 Result<bool> Txn::LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy policy,
@@ -224,13 +241,13 @@ Result<bool> Txn::LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy po
   const auto kind = static_cast<LockKind>(mode);
   const bool needed = locker_->NeedsRow(key, kind, protect);
   if (needed && policy == WaitPolicy::kWait) {
-    locker_->Queue({Bytes(key), kind}, buffer_->position(), scopes_.open > 0 ? scopes_.newest : 0,
-                   has_snapshot_ ? snapshot_ : Version());
+    locker_->Queue({Bytes(key), kind}, buffer_->position(), InRestartScope() ? scopes_.newest : 0,
+                   has_snapshot() ? snapshot_ : Version());
   } else if (needed) {
     ASSIGN_OR_RETURN(const bool locked, TryLock({Bytes(key), kind}, policy));
     if (!locked) return false;
   }
-  if (!needed && scopes_.open > 0 && has_snapshot_ && snapshot_ < LockVersion()) {
+  if (!needed && InRestartScope() && has_snapshot() && snapshot_ < LockVersion()) {
     ASSIGN_OR_RETURN(const bool changed,
                      ChangedBeforeItsLock(*buffer_, manager_->reader_, key, snapshot_));
     if (changed) scopes_.changed.try_emplace(scopes_.newest, ConflictOn({Bytes(key), kind}));
@@ -246,11 +263,12 @@ Result<bool> Txn::TryLock(const wire::LockItem& item, WaitPolicy policy) {
   if (skips && locker_->IsBusy(item.key, item.kind)) return false;
   RETURN_IF_ERROR(AwaitLocks());
   // A row that changed while the statement ran was locked while it ran.
-  const bool skips_changed = skips && MayRunAgain() && snapshot_strong_ && !RecordsReads();
+  const bool skips_changed =
+      skips && MayRunAgain() && snapshot_is_strong() && !RecordsReads() && !scopes_.following;
   RowLockBatch batch{{item},
                      {buffer_->position()},
-                     scopes_.open > 0 ? scopes_.newest : 0,
-                     has_snapshot_ ? snapshot_ : Version()};
+                     InRestartScope() ? scopes_.newest : 0,
+                     has_snapshot() ? snapshot_ : Version()};
   ASSIGN_OR_RETURN(
       const locks::LockAnswer answer,
       Ask(batch.items, skips_changed ? LockPolicy::kSkip : LockPolicy::kNoWait, batch.snapshot));
@@ -260,6 +278,7 @@ Result<bool> Txn::TryLock(const wire::LockItem& item, WaitPolicy policy) {
   }
   if (!skips) {
     conflict_ = ConflictOn(item);
+    conflict_->refused = true;
     return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
                 "could not obtain lock on row in relation");
   }
@@ -275,6 +294,7 @@ Status Txn::AwaitLocks() {
                      Ask(batch.items, LockPolicy::kWait, batch.snapshot));
     RETURN_IF_ERROR(OnGranted(std::move(batch), answer));
   }
+  locker_->PublishNewKeys();
   return Status::Ok();
 }
 
@@ -295,12 +315,13 @@ Status Txn::OnGranted(RowLockBatch batch, const locks::LockAnswer& answer) {
     if (answer.changed_by) conflict_->winner_writer = manager_->WriterName(answer.changed_by);
     status = Fail(FailureKind::kSerialization, Code::kConflict, kConcurrentUpdate);
   }
+  if (changed || !batch.snapshot) batch.snapshot = LockVersion();
   locker_->NoteRows(std::move(batch));
   return status;
 }
 
-// COPY and deferred checks cannot run again, and need not: they look at each key after its lock.
-// They go on with a newer snapshot. What was written already keeps its base.
+// COPY, deferred checks and what runs in a FollowScope cannot run again, and need not: they look at
+// each key after its lock. They go on with a newer snapshot. What was written keeps its base.
 void Txn::Rebase(const RowLockBatch& batch) {
   AdvanceSnapshot();
   for (const wire::LockItem& item : batch.items) {
@@ -319,10 +340,17 @@ Result<std::vector<bool>> Txn::LookAndLock(const std::vector<Bytes>& keys, bool 
     const Version looked_at = snapshot_;
     for (size_t i = 0; i < keys.size(); ++i) {
       if (i % 16 == 15) env::GiveWay();
-      const AccessKind mode = found[i] ? AccessKind::kKeyShare : AccessKind::kUpdate;
-      RETURN_IF_ERROR(found[i] || claim ? Lock(keys[i], mode).status() : RecordRead(keys[i]));
+      if (found[i]) {
+        RETURN_IF_ERROR(Lock(keys[i], AccessKind::kKeyShare).status());
+      } else if (claim) {
+        const bool across = WaitsFor(keys[i]);
+        RETURN_IF_ERROR(
+            LockNewKey(keys[i], across ? AccessKind::kNoKeyUpdate : AccessKind::kUpdate));
+      } else {
+        RETURN_IF_ERROR(RecordRead(keys[i]));
+      }
     }
-    if (scopes_.open == 0 || !MayRunAgain()) RETURN_IF_ERROR(AwaitLocks());
+    if (!InRestartScope() || !MayRunAgain()) RETURN_IF_ERROR(AwaitLocks());
     if (snapshot_ == looked_at) return found;
   }
 }
@@ -336,9 +364,17 @@ Status Txn::LockEach(const std::vector<Bytes>& keys, AccessKind mode) {
 }
 
 Result<std::vector<bool>> Txn::LockParentKeys(const std::vector<Bytes>& keys) {
-  if (waits()) return LookAndLock(keys, /*claim=*/false);
-  RETURN_IF_ERROR(LockEach(keys, AccessKind::kKeyShare));
-  return Exist(keys, ReadRecord::kByCaller);
+  if (!waits()) {
+    RETURN_IF_ERROR(LockEach(keys, AccessKind::kKeyShare));
+    return Exist(keys, ReadRecord::kByCaller);
+  }
+  ASSIGN_OR_RETURN(std::vector<bool> found, LookAndLock(keys, /*claim=*/false));
+  if (InRestartScope() || !MayFollowRows() || std::ranges::count(found, false) == 0) return found;
+  // The statement may have waited for long, and a parent that was committed meanwhile counts.
+  ASSIGN_OR_RETURN(const Version now, manager_->storage_->ReadIndex(options_.quorum_wait));
+  if (now <= snapshot_) return found;
+  MoveSnapshot(now);
+  return LookAndLock(keys, /*claim=*/false);
 }
 
 Result<std::vector<bool>> Txn::ClaimUniqueKeys(const std::vector<Bytes>& keys) {
@@ -348,10 +384,10 @@ Result<std::vector<bool>> Txn::ClaimUniqueKeys(const std::vector<Bytes>& keys) {
   }
   // The grant tells of any commit to these keys after the snapshot, and the statement then runs
   // again. So an older snapshot does for this look, but not for the statement's later reads.
-  const bool reuses = scopes_.open > 0 && MayReuseSnapshot();
+  const bool reuses = InRestartScope() && MayReuseSnapshot();
   if (reuses) ReuseSnapshot();
   Result<std::vector<bool>> taken = LookAndLock(keys, /*claim=*/true);
-  if (reuses) has_snapshot_ = snapshot_strong_ = false;
+  if (reuses) EndSnapshot();
   if (taken.ok() || failure_ != FailureKind::kSerialization) return taken;
   // A key that was inserted after the snapshot is a duplicate at every isolation level, unless a
   // serializable transaction has seen that it is free.
@@ -391,6 +427,7 @@ Status Txn::LockOptimisticRows() {
 Status Txn::CheckLocksAtCommit() {
   if (locker_ == nullptr) return Status::Ok();
   RETURN_IF_ERROR(options_.waits ? AwaitLocks() : LockOptimisticRows());
+  locker_->PrepareRenewedBases();
   if (!locker_->lost()) return Status::Ok();
   conflict_.reset();
   return Fail(FailureKind::kSerialization, Code::kConflict,

@@ -12,8 +12,7 @@ NestedStatement::NestedStatement(Txn* txn, bool keeps_snapshot)
       keeps_snapshot_(keeps_snapshot),
       snapshot_(txn->snapshot_),
       outer_snapshot_(txn->outer_snapshot_),
-      has_snapshot_(txn->has_snapshot_),
-      snapshot_strong_(txn->snapshot_strong_),
+      snapshot_state_(txn->snapshot_state_),
       owns_snapshot_(txn->snapshot_statement_ == txn->statement_),
       skipped_changed_(txn->skipped_changed_),
       keep_snapshot_(std::exchange(txn->keep_snapshot_, keeps_snapshot ? 1 : 0)),
@@ -22,7 +21,7 @@ NestedStatement::NestedStatement(Txn* txn, bool keeps_snapshot)
       fetched_(std::exchange(txn->statement_fetched_, {})),
       earlier_reads_(std::exchange(txn->reads_, {})),
       earlier_fetched_(std::exchange(txn->fetched_, {})) {
-  if (has_snapshot_ && !outer_snapshot_) txn_.outer_snapshot_ = snapshot_;
+  if (txn_.has_snapshot() && !outer_snapshot_) txn_.outer_snapshot_ = snapshot_;
   // A snapshot that is there already is not the inner statement's own, which therefore cannot renew
   // it.
   ++txn_.statement_;
@@ -44,12 +43,16 @@ NestedStatement::~NestedStatement() {
   txn_.statement_start_ = std::min(statement_start_, txn_.SetSavepoint());
   txn_.skipped_changed_ = skipped_changed_;
   ++txn_.statement_;
-  if (owns_snapshot_ && has_snapshot_) txn_.snapshot_statement_ = txn_.statement_;
-  if (txn_.options_.isolation != Isolation::kReadCommitted || (keeps_snapshot_ && !has_snapshot_))
+  const bool outer_has_one = snapshot_state_ >= SnapshotState::kLocal;
+  if (owns_snapshot_ && outer_has_one) txn_.snapshot_statement_ = txn_.statement_;
+  if (txn_.options_.isolation != Isolation::kReadCommitted || (keeps_snapshot_ && !outer_has_one))
     return;
-  txn_.has_snapshot_ = has_snapshot_;
-  txn_.snapshot_strong_ = snapshot_strong_;
-  if (!has_snapshot_ || txn_.snapshot_ == snapshot_) return;
+  if (!outer_has_one) {
+    txn_.EndSnapshot();
+    return;
+  }
+  txn_.snapshot_state_ = snapshot_state_;
+  if (txn_.snapshot_ == snapshot_) return;
   txn_.snapshot_ = snapshot_;
   txn_.outer_snapshot_ =
       outer_snapshot_ ? outer_snapshot_ : snapshot_;  // keeps its versions readable
@@ -62,13 +65,13 @@ NestedStatement::~NestedStatement() {
 // brings them, and at the latest with the client's next statement. If a lock was lost, the commit
 // fails on the table's definition, which is certified against the reused snapshot.
 bool Txn::MayReuseSnapshot() const {
-  return !has_snapshot_ && had_snapshot_ && nested_ > 0 && !locked_since_snapshot_ &&
+  return snapshot_state_ == SnapshotState::kEnded && nested_ > 0 && !locked_since_snapshot_ &&
          options_.isolation == Isolation::kReadCommitted && !reads_past();
 }
 
 void Txn::ReuseSnapshot() {
   if (!MayReuseSnapshot()) return;
-  snapshot_strong_ = true;
+  snapshot_state_ = SnapshotState::kStrong;
   MoveSnapshot(std::max({snapshot_, LockVersion(), manager_->storage_->local_version()}));
   buffer_->ResolvePending(snapshot_);
 }
@@ -77,7 +80,7 @@ void Txn::ReuseSnapshot() {
 // has to wait for the locks that are queued.
 Status Txn::EnsureSnapshotFor(std::span<const Bytes> keys) {
   const auto is_own = [this](const Bytes& key) { return buffer_->Find(key).written(); };
-  if (MayReuseSnapshot() && scopes_.open > 0 && std::ranges::all_of(keys, is_own))
+  if (MayReuseSnapshot() && InRestartScope() && std::ranges::all_of(keys, is_own))
     return buffer_->status();
   if (shortcut_ == Shortcut::kLockedRows) return EnsureSnapshotToLock(keys, AccessKind::kShare);
   if (shortcut_ == Shortcut::kOwnRows && std::ranges::all_of(keys, is_own)) {

@@ -25,8 +25,7 @@ class NestedStatement {
   // The state of the outer statement.
   const Version snapshot_;
   const Version outer_snapshot_;
-  const bool has_snapshot_;
-  const bool snapshot_strong_;
+  const SnapshotState snapshot_state_;
   const bool owns_snapshot_;
   const bool skipped_changed_;
   const int keep_snapshot_;

@@ -1,12 +1,18 @@
 #include "writer-node/txn/restart_scope.h"
 
+#include <utility>
+
 #include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
 
 namespace borealis::txn {
 
-RestartScope::RestartScope(Txn* txn, bool auto_commit)
-    : txn_(txn), id_(++txn->scopes_.newest), first_drawn_(txn->scopes_.next_drawn) {
+RestartScope::RestartScope(Txn* txn, bool auto_commit, bool redraws)
+    : txn_(txn),
+      id_(++txn->scopes_.newest),
+      first_drawn_(txn->scopes_.next_drawn),
+      redraws_(redraws),
+      was_following_(std::exchange(txn->scopes_.following, false)) {
   if (txn_->scopes_.open++ == 0) txn_->scopes_.auto_commit = auto_commit;
 }
 
@@ -14,12 +20,14 @@ RestartScope::~RestartScope() {
   Txn::Scopes& scopes = txn_->scopes_;
   scopes.changed.erase(scopes.changed.lower_bound(id_), scopes.changed.end());
   if (--scopes.open == 0) scopes = {.newest = scopes.newest};
+  scopes.following = was_following_;
 }
 
 void RestartScope::BeginTurn() {
   Txn::Scopes& scopes = txn_->scopes_;
   scopes.changed.erase(scopes.changed.lower_bound(id_), scopes.changed.end());
   scopes.next_drawn = first_drawn_;
+  if (!redraws_) scopes.drawn.resize(first_drawn_);
 }
 
 // A row counts for the newest scope at the time of its lock. That is this one, or one that was

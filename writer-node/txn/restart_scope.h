@@ -23,8 +23,9 @@ class Txn;
 
 class RestartScope {
  public:
-  // `auto_commit` says that the statement is the whole transaction.
-  RestartScope(Txn* txn, bool auto_commit);
+  // `auto_commit` says that the statement is the whole transaction. With `redraws`, each turn gets
+  // the values that the turn before drew from sequences.
+  RestartScope(Txn* txn, bool auto_commit, bool redraws = true);
   ~RestartScope();
   RestartScope(const RestartScope&) = delete;
   RestartScope& operator=(const RestartScope&) = delete;
@@ -38,6 +39,8 @@ class RestartScope {
   Txn* const txn_;
   const uint64_t id_;
   const size_t first_drawn_;
+  const bool redraws_;
+  const bool was_following_;
 };
 
 }  // namespace borealis::txn

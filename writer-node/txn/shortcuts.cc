@@ -17,7 +17,7 @@
 namespace borealis::txn {
 
 bool Txn::MayTakeShortcut() const {
-  return !has_snapshot_ && waits() && options_.isolation == Isolation::kReadCommitted &&
+  return !has_snapshot() && waits() && options_.isolation == Isolation::kReadCommitted &&
          options_.consistency == ReadConsistency::kStrong && keep_snapshot_ == 0 && !reads_past() &&
          system_writes_ == 0 && locker_->CanProveReads();
 }
@@ -30,7 +30,7 @@ Version Txn::ShortcutVersion() const {
 }
 
 Status Txn::EnsureSnapshotToLock(std::span<const Bytes> keys, AccessKind proof) {
-  if (!has_snapshot_) RETURN_IF_ERROR(TakeSnapshot());
+  if (!has_snapshot()) RETURN_IF_ERROR(TakeSnapshot());
   for (const Bytes& key : keys) {
     if (buffer_->Find(key).written() || manager_->local_tables().Holds(key)) continue;
     // Keys are noted twice when one read calls another.
@@ -49,19 +49,30 @@ Result<std::vector<bool>> Txn::ExistToLock(const std::vector<Bytes>& keys) {
   return found;
 }
 
+// The value only tells which row to lock besides, so an outdated one cannot break a constraint.
+Result<std::vector<std::optional<Bytes>>> Txn::GetEntriesToLock(const std::vector<Bytes>& keys) {
+  if (shortcut_ != Shortcut::kLockedRows) return MultiGet(keys, ReadRecord::kByCaller);
+  RETURN_IF_ERROR(EnsureSnapshotToLock(keys, AccessKind::kKeyShare));
+  shortcut_ = Shortcut::kNone;
+  Result<std::vector<std::optional<Bytes>>> values = MultiGet(keys, ReadRecord::kByCaller);
+  shortcut_ = Shortcut::kLockedRows;
+  return values;
+}
+
 Result<bool> Txn::EndShortcut(IndexId followed) {
   if (shortcut_ == Shortcut::kOwnRows && !read_own_rows_) shortcut_ = Shortcut::kNone;
-  if (shortcut_ == Shortcut::kNone) return !has_snapshot_ || snapshot_strong_;
-  const Status taken = has_snapshot_ ? Status::Ok() : TakeSnapshot();
+  if (shortcut_ == Shortcut::kNone) return snapshot_state_ != SnapshotState::kLocal;
+  const Status taken = has_snapshot() ? Status::Ok() : TakeSnapshot();
   shortcut_ = Shortcut::kNone;
   RETURN_IF_ERROR(taken);
-  snapshot_strong_ |= std::ranges::all_of(unproven_, [&](const auto& read) {
+  const bool proven = std::ranges::all_of(unproven_, [&](const auto& read) {
     const auto& [key, proof] = read;
     if (!WaitsFor(key)) return false;
     return (proof == AccessKind::kShare && wire::ParseKeyPrefix(key)->index == followed) ||
            locker_->HoldsRow(key, static_cast<wire::LockKind>(proof));
   });
-  return snapshot_strong_;
+  if (proven) snapshot_state_ = SnapshotState::kStrong;
+  return snapshot_is_strong();
 }
 
 }  // namespace borealis::txn

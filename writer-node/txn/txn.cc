@@ -60,7 +60,7 @@ Status Txn::Fail(FailureKind kind, Code code, std::string message) {
 }
 
 Status Txn::SetIsolation(Isolation isolation) {
-  if (had_snapshot_ && isolation != options_.isolation) {
+  if (had_snapshot() && isolation != options_.isolation) {
     return InvalidArgument("SET TRANSACTION ISOLATION LEVEL must be called before any query");
   }
   options_.isolation = isolation;
@@ -68,7 +68,7 @@ Status Txn::SetIsolation(Isolation isolation) {
 }
 
 Status Txn::SetReadOnly(bool read_only) {
-  if (had_snapshot_ && !read_only && options_.read_only) {
+  if (had_snapshot() && !read_only && options_.read_only) {
     return InvalidArgument("transaction read-write mode must be set before any query");
   }
   options_.read_only = read_only;
@@ -89,9 +89,7 @@ void Txn::BeginStatement(const StatementOptions& options) {
   EndStatementReads();
   manager_->locks_.ResetCancel(owner_.get());
   if (locker_ != nullptr) locker_->BeginStatement(/*nested=*/scopes_.open > 0);
-  if (options_.isolation == Isolation::kReadCommitted && keep_snapshot_ == 0) {
-    has_snapshot_ = snapshot_strong_ = false;
-  }
+  if (options_.isolation == Isolation::kReadCommitted && keep_snapshot_ == 0) EndSnapshot();
   shortcut_ =
       options.shortcut != Shortcut::kNone && MayTakeShortcut() ? options.shortcut : Shortcut::kNone;
   unproven_.clear();
@@ -106,12 +104,12 @@ void Txn::EndStatementReads() {
 }
 
 void Txn::ReadPast(std::function<Result<Version>()> version) {
-  if (had_snapshot_ || has_writes()) {
+  if (had_snapshot() || has_writes()) {
     version = [] {
       return Result<Version>(
           InvalidArgument("borealis.as_of cannot change after a transaction's first query"));
     };
-    has_snapshot_ = had_snapshot_ = false;
+    snapshot_state_ = SnapshotState::kNone;
   }
   past_version_ = std::move(version);
   if (reads_past()) options_.read_only = true;
@@ -119,30 +117,29 @@ void Txn::ReadPast(std::function<Result<Version>()> version) {
 
 Status Txn::TakeSnapshot() {
   if (reads_past()) {
-    if (!had_snapshot_) {
+    if (!had_snapshot()) {
       ASSIGN_OR_RETURN(snapshot_, past_version_());
     }
-    snapshot_strong_ = had_snapshot_ = true;
+    snapshot_state_ = SnapshotState::kStrong;
     MoveSnapshot(snapshot_);
     return Status::Ok();
   }
   RETURN_IF_ERROR(AwaitLocks());
   if (start_local_) {
     snapshot_ = manager_->storage_->local_version();
-    snapshot_strong_ = false;
+    snapshot_state_ = SnapshotState::kLocal;
   } else if (shortcut_ != Shortcut::kNone) {
     snapshot_ = ShortcutVersion();
-    snapshot_strong_ = false;
+    snapshot_state_ = SnapshotState::kLocal;
   } else if (options_.consistency == ReadConsistency::kLocal) {
     // Named opt-in: stale, but never older than what this session wrote or has read in this
     // transaction.
     snapshot_ = std::max({manager_->storage_->local_version(), options_.min_version, snapshot_});
-    snapshot_strong_ = true;
+    snapshot_state_ = SnapshotState::kStrong;
   } else {
     ASSIGN_OR_RETURN(snapshot_, manager_->storage_->ReadIndex(options_.quorum_wait));
-    snapshot_strong_ = true;
+    snapshot_state_ = SnapshotState::kStrong;
   }
-  had_snapshot_ = true;
   locked_since_snapshot_ = false;
   MoveSnapshot(std::max(snapshot_, LockVersion()));
   buffer_->ResolvePending(snapshot_);
@@ -153,8 +150,8 @@ Result<Version> Txn::EnsureSnapshot() {
   BOREALIS_CHECK(active_);
   shortcut_ = Shortcut::kNone;
   RETURN_IF_ERROR(buffer_->status());
-  if (!has_snapshot_) RETURN_IF_ERROR(TakeSnapshot());
-  if (scopes_.open == 0) RETURN_IF_ERROR(AwaitLocks());
+  if (!has_snapshot()) RETURN_IF_ERROR(TakeSnapshot());
+  if (!InRestartScope()) RETURN_IF_ERROR(AwaitLocks());
   if (snapshot_too_old_) return Status(Code::kBelowHorizon, "snapshot too old");
   return snapshot_;
 }
@@ -166,7 +163,7 @@ void Txn::RestartStatementAt(Savepoint savepoint) {
 
 void Txn::RestartStatement() {
   // A grant has named a version that is new enough, so no ReadIndex is needed.
-  const bool advances = failure_ == FailureKind::kStaleStatement && waits() && has_snapshot_ &&
+  const bool advances = failure_ == FailureKind::kStaleStatement && waits() && has_snapshot() &&
                         LockVersion() > snapshot_;
   UndoTo(statement_start_, /*keep_locks=*/true, /*keep_reads=*/false);
   // A savepoint that is set later must come after the locks that are kept.
@@ -180,22 +177,22 @@ void Txn::RestartStatement() {
   if (advances) return MoveSnapshot(std::max(LockVersion(), manager_->storage_->local_version()));
   start_local_ = false;
   shortcut_ = Shortcut::kNone;
-  has_snapshot_ = snapshot_strong_ = false;
+  EndSnapshot();
 }
 
 Result<Txn::StrongCheck> Txn::EnsureStrong() {
   BOREALIS_CHECK(active_);
   if (reads_past()) RETURN_IF_ERROR(EnsureSnapshot().status());
-  if (has_snapshot_ && snapshot_strong_) return StrongCheck::kStands;
+  if (snapshot_is_strong()) return StrongCheck::kStands;
   shortcut_ = Shortcut::kNone;
   ASSIGN_OR_RETURN(const Version strong, manager_->storage_->ReadIndex(options_.quorum_wait));
   start_local_ = false;
-  if (has_snapshot_ && strong <= snapshot_) {
-    snapshot_strong_ = true;
+  if (has_snapshot() && strong <= snapshot_) {
+    snapshot_state_ = SnapshotState::kStrong;
     return StrongCheck::kStands;
   }
   RestartStatement();
-  snapshot_strong_ = had_snapshot_ = true;
+  snapshot_state_ = SnapshotState::kStrong;
   MoveSnapshot(std::max(strong, LockVersion()));
   return StrongCheck::kRunAgain;
 }
@@ -355,7 +352,7 @@ bool Txn::HasAccesses() const {
 }
 
 uint64_t Txn::BaseNow() const {
-  return has_snapshot_ ? snapshot_.value() : KeyAccess::kPendingBase;
+  return has_snapshot() ? snapshot_.value() : KeyAccess::kPendingBase;
 }
 
 // The oldest base counts: what was read then must still hold.
@@ -406,7 +403,7 @@ Result<bool> Txn::Lock(ByteView key, AccessKind mode, WaitPolicy policy) {
   BOREALIS_CHECK(wire::IsLock(mode));
   RETURN_IF_ERROR(CheckWritable());
   if (key.size() > wire::kKeyBytesMax) return InvalidArgument("key is longer than 16 KiB");
-  if (WaitsFor(key)) return LockAcrossWriters(key, mode, policy, /*protect=*/false);
+  if (WaitsFor(key)) return LockAcrossWriters(key, mode, policy, /*protect=*/true);
   RETURN_IF_ERROR(LockTableOf(key, wire::LockKind::kRowShare));
   txn::LockTable& locks = manager_->locks_;
   const bool had = locks.Holds(owner_.get(), key, mode) || HoldsImplicitly(key, mode);
@@ -435,7 +432,7 @@ Result<bool> Txn::Lock(ByteView key, AccessKind mode, WaitPolicy policy) {
     // A row that changed while the statement ran was locked while it ran. (Not if all that was read
     // is certified: without a newer snapshot that would fail.)
     if (policy == WaitPolicy::kSkipLocked && IsOvertaken(released) &&
-        snapshot_statement_ == statement_ && snapshot_strong_ && !RecordsReads()) {
+        snapshot_statement_ == statement_ && snapshot_is_strong() && !RecordsReads()) {
       locks.Release(owner_.get(), key, mode);
       skipped_changed_ = true;
       return false;
@@ -461,11 +458,7 @@ Status Txn::Write(ByteView key, wire::Op op, ByteView value, AccessKind kind) {
   const size_t saved = buffer_->position();
   if (kind != AccessKind::kWriteUnchecked) {
     const bool exists = op == wire::Op::kDelete || kind == AccessKind::kNoKeyUpdate;
-    if (exists) {
-      RETURN_IF_ERROR(LockRow(key, kind, WaitPolicy::kWait).status());
-    } else if (row_id_index_.empty() || !key.starts_with(row_id_index_) || !WaitsFor(key)) {
-      RETURN_IF_ERROR(Lock(key, kind).status());
-    }
+    RETURN_IF_ERROR(LockForWrite(key, exists, kind));
   }
   const auto write = [&](KeyAccess* access) {
     access->base_of(kind) = std::min(access->base_of(kind), BaseNow());
@@ -545,13 +538,16 @@ void Txn::UndoTo(size_t position, bool keep_locks, bool keep_reads) {
         read_base = std::min(read_base, undone.base[slot]);
       }
     }
-    if (keep_reads) restored->base[kReadSlot] = std::min(restored->base[kReadSlot], read_base);
+    // A definition was read for the sake of the writes and locks that are undone with it.
+    const bool of_system =
+        static_cast<uint8_t>(key[0]) == static_cast<uint8_t>(wire::Keyspace::kSystem);
+    const bool is_moot = !RecordsReads() && (locks::IsLockMarker(key) || (of_system && waits()));
+    if (keep_reads && !is_moot)
+      restored->base[kReadSlot] = std::min(restored->base[kReadSlot], read_base);
     if (locked != 0 && !keep_locks) {
       manager_->locks_.Release(owner_.get(), key, static_cast<AccessKind>(locked));
     }
-    if (static_cast<uint8_t>(key[0]) == static_cast<uint8_t>(wire::Keyspace::kSystem)) {
-      ++system_writes_;
-    }
+    if (of_system) ++system_writes_;
   };
   buffer_->UndoTo(position, keep_locks, std::cref(on_undone));
 }
@@ -623,6 +619,10 @@ void Txn::End(Version committed) {
 void Txn::Cancel() {
   manager_->locks_.Cancel(owner_.get());
   if (locker_ != nullptr) locker_->Cancel();
+}
+
+void Txn::ResetCancel() {
+  if (locker_ != nullptr) locker_->BeginStatement(/*nested=*/scopes_.open > 0);
 }
 
 TxnId Txn::id() {

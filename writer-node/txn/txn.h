@@ -15,6 +15,7 @@
 // row lock and reads after it sees what the holder wrote.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <list>
@@ -37,6 +38,7 @@
 #include "writer-node/storage_client/storage.h"
 #include "writer-node/txn/lock_table.h"
 #include "writer-node/txn/read_set.h"
+#include "writer-node/txn/snapshot_state.h"
 
 namespace borealis::locks {
 struct LockAnswer;
@@ -160,6 +162,7 @@ struct ConflictInfo {
   // Of a lock that was refused: its mode and, in a deadlock, the sessions that wait for each other.
   wire::LockKind lock = wire::LockKind::kUpdate;
   std::vector<uint64_t> cycle;
+  bool refused = false;  // by NOWAIT, so the error names the table
 };
 
 struct CommitResult {
@@ -219,7 +222,10 @@ class Txn {
   // The snapshot in use, none before it was taken.
   Version snapshot() const { return snapshot_; }
   // False when the snapshot came from the local version (start_local).
-  bool snapshot_is_strong() const { return snapshot_strong_; }
+  bool snapshot_is_strong() const { return snapshot_state_ == SnapshotState::kStrong; }
+  bool has_snapshot() const { return snapshot_state_ >= SnapshotState::kLocal; }
+  // Returns whether the running statement may exchange the snapshot for a newer one.
+  bool owns_snapshot() const;
   // Undoes everything of the statement but its row locks (and keeps none of its READs) and drops
   // its snapshot, so that the statement can run again under a new, strong one. Only after
   // kStaleStatement, a kRunAgain or with skipped_changed().
@@ -246,6 +252,8 @@ class Txn {
 
   // ---- reads at the snapshot, merged with this transaction's own writes
   Result<std::optional<Bytes>> Get(ByteView key);
+  // Does the same at an older snapshot of the running statement, and records nothing.
+  Result<std::optional<Bytes>> GetAt(Version version, ByteView key);
   // One answer for each key, in order. For values that may be large together: GetSome.
   Result<std::vector<std::optional<Bytes>>> MultiGet(const std::vector<Bytes>& keys,
                                                      ReadRecord record = ReadRecord::kFetched);
@@ -256,6 +264,8 @@ class Txn {
   // Whether each key has a value; never holds many of them.
   Result<std::vector<bool>> Exist(const std::vector<Bytes>& keys,
                                   ReadRecord record = ReadRecord::kFetched);
+  // Reads entries of unique indexes that the caller will pass to LockParentKeys().
+  Result<std::vector<std::optional<Bytes>>> GetEntriesToLock(const std::vector<Bytes>& keys);
   // A page; go on with page.resume as storage_client::ScanPage says. Pages may be smaller than
   // asked for, and empty before the end. In a serializable transaction the range must lie within
   // one index.
@@ -266,6 +276,7 @@ class Txn {
   Residency ResidencyOf(ByteView start, ByteView end) const;
   // Returns whether this transaction has written a key of [start, end).
   bool HasWritesIn(ByteView start, ByteView end) const;
+  bool HasWritten(ByteView key) const;
   // Accounts for [start, end) as Scan() would, for a range that was read at the snapshot elsewhere.
   Status NoteRangeRead(ByteView start, ByteView end);
   storage_client::Storage* storage() const;
@@ -288,8 +299,15 @@ class Txn {
   // lock holds among this writer's sessions or, if waits(), among all; it may then come later
   // (restart_scope.h).
   Result<bool> Lock(ByteView key, AccessKind mode, WaitPolicy policy = WaitPolicy::kWait);
-  // Does the same for FOR UPDATE and its kin, which also hold past the bound on row locks.
-  Result<bool> LockRow(ByteView key, AccessKind mode, WaitPolicy policy);
+  // Does the same for a key that is about to be inserted. Past the bound on row locks this takes
+  // none, because a range would hold up the inserts of all keys in between.
+  Status LockNewKey(ByteView key, AccessKind mode);
+  // Waits for the row locks that were only noted so far.
+  Status AwaitLocks();
+  // Returns whether a FollowScope would take effect (follow_scope.h).
+  bool MayFollowRows() const;
+  // Returns whether a row that changes before its lock is granted makes the statement run again.
+  bool InRestartScope() const { return scopes_.open > 0 && !scopes_.following; }
   // Lock keys of one table that are about to be inserted, or to be referenced by a foreign key, and
   // return which of them exist.
   Result<std::vector<bool>> ClaimUniqueKeys(const std::vector<Bytes>& keys);
@@ -302,7 +320,10 @@ class Txn {
   // keeps writers out, the commit fails if one got in all the same.
   Status LockTable(TableId table, wire::LockKind mode, WaitPolicy policy = WaitPolicy::kWait,
                    IndexId rows = IndexId());
-  // Does the same for a table that a running statement reaches, which runs again after a wait.
+  // Returns a version that covers the DDL which its table locks would have waited for.
+  Version TableLockVersion() const;
+  // Does the same as LockTable() for a table that a running statement reaches, which runs again
+  // after a wait.
   Status LockReachedTable(TableId table, wire::LockKind mode);
   // Waits for other transactions that take the name with this catalog key, if it waits for locks.
   // If one has taken it since the snapshot, fails with kStaleStatement or, where the statement
@@ -333,9 +354,9 @@ class Txn {
   // READ accesses: the commit fails if anything there was modified since this statement's snapshot.
   Status AddRead(ByteView key);
   Status AddReadRange(ByteView start, ByteView end);
-  // Makes the commit fail if anything that this transaction reads of the table, before or after
-  // this call, was modified since. Writing or deleting the table's descriptor has the same effect.
-  void CertifyReadsOf(TableId table);
+  // Does the same for a range that was read only to protect the writes that follow. Below
+  // serializable, a rollback drops it with them.
+  Status GuardRange(ByteView start, ByteView end);
 
   // ---- the change feed (change_feed.cc)
   // Adds records to those that the commit appends to the feed. They are undone like writes.
@@ -385,6 +406,8 @@ class Txn {
 
   // From another fiber of the same loop: a lock wait of this transaction ends with kCancelled.
   void Cancel();
+  // Forgets a Cancel() that was meant for an earlier statement. BeginStatement() does so too.
+  void ResetCancel();
 
   // Reserves the id if there is none yet. For pg_current_xact_id().
   TxnId id();
@@ -404,6 +427,7 @@ class Txn {
 
  private:
   friend class BulkInserter;
+  friend class FollowScope;
   friend class NestedStatement;
   friend class RestartScope;
   friend class TxnManager;
@@ -426,6 +450,8 @@ class Txn {
   Status CheckSize();
   ScanPage WithOwnWrites(const ScanSpec& spec, ScanPage page) const;
   Status TakeSnapshot();
+  bool had_snapshot() const { return snapshot_state_ != SnapshotState::kNone; }
+  void EndSnapshot() { snapshot_state_ = std::min(snapshot_state_, SnapshotState::kEnded); }
   // shortcuts.cc
   bool MayTakeShortcut() const;
   Version ShortcutVersion() const;
@@ -436,12 +462,12 @@ class Txn {
   Status EnsureSnapshotFor(std::span<const Bytes> keys);
   // Whether somebody committed after the snapshot what the lock's access would lose against.
   bool IsOvertaken(const LockTable::Released& released) const {
-    return has_snapshot_ && released.committed > snapshot_;
+    return has_snapshot() && released.committed > snapshot_;
   }
   Status CheckReleased(ByteView key, AccessKind mode, const LockTable::Released& released);
   // Adds what a key's accesses come to: READs to `reads`, the others to `writes`.
-  static void AddAccesses(ByteView key, const KeyAccess& access, wire::RequestBuilder* writes,
-                          wire::RequestBuilder* reads);
+  void AddAccesses(ByteView key, KeyAccess access, wire::RequestBuilder* writes,
+                   wire::RequestBuilder* reads) const;
   void AddReadSet(wire::RequestBuilder* builder) const;
   void BuildRequest(wire::RequestBuilder* builder) const;
   // `builder` made the request, or the part, that has the access which the verdict names.
@@ -458,10 +484,10 @@ class Txn {
   void MoveSnapshot(Version version);
   Result<bool> LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy policy, bool protect);
   Result<bool> TryLock(const wire::LockItem& item, WaitPolicy policy);
-  Status AwaitLocks();
   Status OnGranted(RowLockBatch batch, const locks::LockAnswer& answer);
   void Rebase(const RowLockBatch& batch);
   Result<std::vector<bool>> LookAndLock(const std::vector<Bytes>& keys, bool claim);
+  Status LockForWrite(ByteView key, bool exists, AccessKind kind);
   Status LockEach(const std::vector<Bytes>& keys, AccessKind mode);
   bool AltersBesideWriters(TableId table) const;
   Status LockOptimisticRows();
@@ -501,9 +527,7 @@ class Txn {
 
   // Snapshot of the current statement.
   Version snapshot_;
-  bool has_snapshot_ = false;
-  bool had_snapshot_ = false;  // also of a statement before
-  bool snapshot_strong_ = false;
+  SnapshotState snapshot_state_ = SnapshotState::kNone;
   bool start_local_ = false;
   bool snapshot_too_old_ = false;
   bool snapshot_ageless_ = false;
@@ -528,6 +552,7 @@ class Txn {
     uint64_t newest = 0;
     int open = 0;
     bool auto_commit = false;
+    bool following = false;                         // a FollowScope is open inside the newest one
     std::map<uint64_t, ConflictInfo> changed = {};  // by scope: a row that changed before its lock
     std::vector<std::pair<uint32_t, int64_t>> drawn = {};  // from sequences, in order
     size_t next_drawn = 0;
@@ -540,10 +565,10 @@ class Txn {
   // The same for all rows that were fetched. Only those of altered tables are certified.
   ReadSet fetched_;
   ReadSet statement_fetched_;
-  std::vector<TableId> certified_tables_;  // by CertifyReadsOf
-  size_t statement_start_ = 0;             // position in the undo log
-  uint64_t statement_ = 0;                 // count of BeginStatement
-  uint64_t snapshot_statement_ = 0;        // the one that took the snapshot
+  std::map<std::pair<Bytes, Bytes>, uint64_t> guarded_;  // the ranges of GuardRange(), and bases
+  size_t statement_start_ = 0;                           // position in the undo log
+  uint64_t statement_ = 0;                               // count of BeginStatement
+  uint64_t snapshot_statement_ = 0;                      // the one that took the snapshot
   bool skipped_changed_ = false;
   uint64_t system_writes_ = 0;
 

@@ -5,6 +5,7 @@
 #include "writer-node/spill/workspace.h"
 #include "writer-node/txn/in_slices.h"
 #include "writer-node/txn/local_tables.h"
+#include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
 #include "writer-node/txn/write_buffer.h"
 
@@ -133,7 +134,7 @@ Version TxnManager::OldestSnapshot() const {
       oldest = Version(base);
     }
     if (txn->outer_snapshot_) oldest = std::min(oldest, txn->outer_snapshot_);
-    if (!txn->has_snapshot_) continue;
+    if (!txn->has_snapshot()) continue;
     oldest = std::min(oldest, active.snapshot);
   }
   return oldest;
@@ -142,7 +143,8 @@ Version TxnManager::OldestSnapshot() const {
 Version TxnManager::ReadFloor(env::MonotonicTime now) {
   const uint64_t local = storage_->local_version().value();
   for (auto& [txn, active] : active_) {
-    if (!txn->has_snapshot_) continue;
+    if (txn->locker_ != nullptr) txn->locker_->RenewBases();
+    if (!txn->has_snapshot()) continue;
     if (!active.met_at) active.met_at = now;
     const bool old = !txn->snapshot_ageless_ && limits_.age_max.count() > 0 &&
                      now - *active.met_at >= limits_.age_max;

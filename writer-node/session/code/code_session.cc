@@ -8,6 +8,7 @@
 #include "writer-node/executor/deferred.h"
 #include "writer-node/executor/deferred_triggers.h"
 #include "writer-node/session/access/plan_privileges.h"
+#include "writer-node/session/table_locks.h"
 #include "writer-node/session/utility.h"
 #include "writer-node/txn/nested_statement.h"
 
@@ -82,6 +83,20 @@ sql::EvalContext CodeSession::MakeEvalContext() {
   eval.session = &session_.functions();
   eval.extra_float_digits = static_cast<int>(session_.settings_.Int(SettingId::kExtraFloatDigits));
   return eval;
+}
+
+// Only in read committed can the routine's statements see a newer catalog than its caller.
+sql::SqlStatus CodeSession::LockRelations(const binder::RelationLocks& locks) {
+  env::HoldLoopLock();
+  txn::Txn* const txn = session_.txn();
+  const catalog::SnapshotPtr catalog = Catalog();
+  const bool may_renew =
+      txn->options().isolation == txn::Isolation::kReadCommitted && !txn->reads_past();
+  RelationLocker locker(txn, session_.services_.catalog, catalog.get(), txn->snapshot(), may_renew);
+  SetLockTimeouts(session_.settings_, txn);
+  sql::SqlStatus locked = locker.Lock(locks);
+  if (!locker.outdated()) return locked;
+  return AsStatement([this] { return session_.ExactCatalog().status(); });
 }
 
 uint64_t CodeSession::NamesEpoch() {

@@ -62,6 +62,7 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
   sql::EvalContext MakeEvalContext() override;
   catalog::SnapshotPtr Catalog() override { return session_.StatementCatalog(); }
   binder::BindOptions BindOptions() override { return session_.BindOptionsFor(Catalog(), ""); }
+  sql::SqlStatus LockRelations(const binder::RelationLocks& locks) override;
   uint64_t NamesEpoch() override;
   std::unique_ptr<executor::RowStore> NewRowStore() override;
   sql::SqlStatus AsStatement(const plpgsql::Work& work) override;

@@ -94,9 +94,9 @@ SqlStatus CodeSession::RunCode(Portal* portal, bool atomic) {
     return runtime_.RunBlock(block.language, block.source, atomic);
   }
   QueryPtr call = portal->query->inner;
-  SQL_ASSIGN_OR_RETURN(
-      const planner::PlanRef plan,
-      PlanWithTypes(&call, portal->param_types, catalog, session_.ScopeFor(*catalog)));
+  SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan,
+                       PlanWithTypes(&call, portal->param_types, catalog,
+                                     session_.ScopeFor(*catalog), kWithoutLocks));
   sql::EvalContext eval = MakeEvalContext();
   eval.params = &portal->params;
   SQL_ASSIGN_OR_RETURN(const sql::Datum outputs, runtime_.CallProcedure(*plan, eval, atomic));
@@ -169,7 +169,7 @@ sql::SqlResult<planner::PlanRef> CodeSession::Plan(plpgsql::Query& query,
   const VariablesInUse use(query, &variables);
   const catalog::SnapshotPtr catalog = Catalog();
   return PlanFor((use.query()->inner != nullptr ? use.query()->inner : use.query()).get(), catalog,
-                 session_.ScopeFor(*catalog));
+                 session_.ScopeFor(*catalog), kWithoutLocks);
 }
 
 SqlStatus CodeSession::RequireReadOnly(Query* query) {
@@ -179,7 +179,7 @@ SqlStatus CodeSession::RequireReadOnly(Query* query) {
   if (IsPlanned(statement)) {
     const catalog::SnapshotPtr catalog = Catalog();
     SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan,
-                         PlanFor(query, catalog, session_.ScopeFor(*catalog)));
+                         PlanFor(query, catalog, session_.ScopeFor(*catalog), kWithoutLocks));
     if (plan->read_only) return {};
     command = plan->command == planner::CommandKind::kSelect && !plan->modifying_ctes
                   ? "SELECT FOR UPDATE"

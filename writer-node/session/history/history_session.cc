@@ -172,7 +172,8 @@ sql::SqlResult<sql::TableFunctionRowsPtr> HistorySession::RowsAsOf(const sql::Ty
   SQL_ASSIGN_OR_RETURN(auto statements, parser::Parse(text));
   const QueryPtr query = MakeQuery(SharedText(text), std::move(statements.at(0).statement));
   const PlanScope scope{catalog->database().oid, context_.current_role(), {}, ""};
-  SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan, PlanFor(query.get(), past.catalog, scope));
+  SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan,
+                       PlanFor(query.get(), past.catalog, scope, kWithoutLocks));
   SQL_RETURN_IF_ERROR(context_.CheckPrivileges(*plan, *past.catalog));
   executor::ExecContext execution = context_.MakeExecContext(past.catalog, nullptr, false);
   execution.txn = past.txn.get();
