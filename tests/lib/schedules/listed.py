@@ -16,11 +16,11 @@ from .script import Step
 from .stage import Stage
 
 WRITES = r"\b(INSERT|UPDATE|DELETE|MERGE|FROM STDIN|EXECUTE q|do_\w+)\b"
-READS = r"\b(SELECT|UPDATE|DELETE|MERGE|TO STDOUT|EXECUTE q)\b"
 LOCKS_ROWS = r"FOR (NO KEY |KEY )?(UPDATE|SHARE)|DO UPDATE|do_rowtype"
 ADDS_KEY = r"\b(INSERT|FROM STDIN|do_upsert|do_put)\b|SET (id|b) ="
 BUILDS_INDEX = r"^(CREATE (UNIQUE )?INDEX|REINDEX \w+) (?!CONCURRENTLY)"
-DISCARDS_DATA = r"^(DROP TABLE|TRUNCATE|ALTER TABLE \S+ (RENAME TO|DROP (?!CONSTRAINT)))"
+REWRITES = r"^ALTER TABLE \S+ (ALTER \w+ TYPE|ADD .*STORED|.*ADD PRIMARY KEY)|^(TRUNCATE|REINDEX)"
+CHANGES_OBJECT = r"^(ALTER|DROP|CREATE OR REPLACE) (ROLE|SCHEMA|TYPE|DOMAIN|FUNCTION)|^GRANT \w+ TO"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -94,16 +94,10 @@ def definition_changed_since_the_snapshot(found: Finding, _: Stage) -> bool:
     return fails_on_old_snapshot(found) and any_matches(found.committed_meanwhile(), DDL)
 
 
-@rule("applications/transactions.md", "From `repeatable read` up this holds for all DDL.")
+@rule("applications/transactions.md", "fails with 40001 if others changed the rows in between")
 def rows_changed_before_a_migration(found: Finding, _: Stage) -> bool:
-    if not (found.actual_is("40001") and any_matches(found.committed_meanwhile(), WRITES)):
-        return False
-    if found.keeps_snapshot():
-        return any_matches(found.own_steps(), DDL)
-    before = list(
-        itertools.takewhile(lambda step: not step.matches(DISCARDS_DATA), found.own_steps())
-    )
-    return len(before) < len(found.own_steps()) and any_matches(before, READS)
+    changed = any_matches(found.committed_meanwhile(), WRITES)
+    return fails_on_old_snapshot(found) and changed and any_matches(found.own_steps(), DDL)
 
 
 @rule("concepts.md", "`serializable` certifies every read")
@@ -121,15 +115,15 @@ def serializable_certifies_every_read(found: Finding, _: Stage) -> bool:
 
 @rule(
     "applications/locks.md",
-    "A duplicate key is inserted while the existing row is locked FOR UPDATE",
+    "A duplicate key is inserted while another transaction has locked or changed the existing row.",
 )
 def duplicate_of_a_locked_row(found: Finding, _: Stage) -> bool:
-    duplicate = found.expected_is("23505") or found.step_matches("ON CONFLICT|do_upsert")
-    return (
-        found.only_borealis_waits("tuple")
-        and duplicate
-        and any_matches(found.blocking_steps(), LOCKS_ROWS)
-    )
+    upserts = found.step_matches("ON CONFLICT|do_upsert")
+    if found.only_postgres_waits("transactionid"):
+        skips = found.step_matches("DO NOTHING") and found.actual_succeeds()
+        return (found.actual_is("23505") or skips) and any_matches(found.blocking_steps(), WRITES)
+    locked = any_matches(found.blocking_steps(), LOCKS_ROWS)
+    return found.only_borealis_waits("tuple") and (found.expected_is("23505") or upserts) and locked
 
 
 @rule(
@@ -149,7 +143,7 @@ def write_by_key_to_a_row_that_just_changed(found: Finding, _: Stage) -> bool:
     )
 
 
-@rule("applications/locks.md", "| CREATE INDEX, REINDEX | They take SHARE ROW EXCLUSIVE")
+@rule("applications/locks.md", "CREATE INDEX and REINDEX take SHARE ROW EXCLUSIVE")
 def index_builds_take_share_row_exclusive(found: Finding, _: Stage) -> bool:
     if found.only_borealis_waits("relation"):
         return either_side(found, BUILDS_INDEX, f"{BUILDS_INDEX}|IN SHARE MODE")
@@ -157,7 +151,7 @@ def index_builds_take_share_row_exclusive(found: Finding, _: Stage) -> bool:
     return found.only_postgres_waits("index") and either_side(found, "^REINDEX", "")
 
 
-@rule("applications/locks.md", "| GRANT, REVOKE | They take SHARE UPDATE EXCLUSIVE on the table")
+@rule("applications/locks.md", "GRANT and REVOKE take SHARE UPDATE EXCLUSIVE on the table")
 def grants_lock_the_table(found: Finding, _: Stage) -> bool:
     return found.only_borealis_waits("relation") and either_side(
         found, r"^(GRANT|REVOKE) \w+ ON", f"{DDL}|^(LOCK|ANALYZE)"
@@ -182,16 +176,72 @@ def same_name_twice(found: Finding, _: Stage) -> bool:
     return tolerant and found.actual_is("42P07", "42710") and found.keeps_snapshot() and created
 
 
-@rule("applications/partitions.md", "| CREATE TABLE ... PARTITION OF | SHARE ROW EXCLUSIVE |")
-def new_partition_admits_readers(found: Finding, _: Stage) -> bool:
-    creates = "PARTITION OF|do_put"
-    reads = not found.step_matches(f"{WRITES}|{DDL}") and any_matches(
-        found.blocking_steps(), creates
+@rule("applications/locks.md", "A table's first inheritance child takes it on the parent")
+def first_child_waits_for_writers(found: Finding, _: Stage) -> bool:
+    return found.only_borealis_waits("relation") and either_side(
+        found, r"\bINHERITS? ", f"{WRITES}|^LOCK"
     )
-    passes_readers = found.step_matches(creates) and not any_matches(
-        found.blocking_steps(), f"{DDL}|^(INSERT|UPDATE|DELETE|MERGE)"
+
+
+@rule("applications/locks.md", "a rewrite on the tables that reference the rewritten one")
+def rewrite_locks_referencing_tables(found: Finding, _: Stage) -> bool:
+    changes_child = r"^(INSERT INTO|UPDATE|DELETE FROM|COPY|ALTER TABLE|TRUNCATE|LOCK) (c|dup)\b"
+    return (
+        found.only_borealis_waits("relation")
+        and found.uses("REFERENCES")
+        and either_side(found, REWRITES, changes_child)
     )
-    return found.only_postgres_waits("relation") and (reads or passes_readers)
+
+
+@rule("applications/locks.md", "Two transactions change one role, schema, type or function")
+def objects_are_locked(found: Finding, _: Stage) -> bool:
+    return found.only_borealis_waits("relation") and either_side(found, CHANGES_OBJECT, DDL)
+
+
+@rule("applications/locks.md", "A statement fails, or IF NOT EXISTS skips it.")
+def fails_before_or_after_a_wait(found: Finding, _: Stage) -> bool:
+    if not (found.only_borealis_waits("relation") or found.only_postgres_waits("relation")):
+        return False
+    answer = found.difference.expected or found.difference.actual
+    skipped = found.step_matches("IF NOT EXISTS") and str(answer) == "CREATE TABLE AS"
+    # These do not depend on rows, and none of them is the outcome of a wait.
+    return skipped or (found.step_matches(DDL) and answer.outcome.startswith(("42", "2BP", "0A")))
+
+
+@rule("applications/locks.md", "it may hold locks that PostgreSQL would take afterwards")
+def waiter_holds_later_locks(found: Finding, _: Stage) -> bool:
+    wait = found.wait()
+    if found.difference.symptom is not Symptom.WAITS or wait is None:
+        return False
+    waiting = found.reference.events[len(found.trace.events) - 1].waits
+    before = found.reference.events[len(found.trace.events) - 2].waits
+    return any(
+        step.connection in wait.blockers
+        and other.lock_type in ROW_LOCK_TYPES
+        and step.matches(WRITES)
+        for step, other in {**before, **waiting}.items()
+    )
+
+
+@rule("applications/differences.md", "computes and locks its rows at DECLARE")
+def cursor_locks_at_declare(found: Finding, _: Stage) -> bool:
+    if found.step_matches("^DECLARE own"):
+        return found.only_borealis_waits("tuple") or found.actual_is("40001")
+    unfetched = [
+        name
+        for name, steps in itertools.groupby(
+            sorted(found.schedule().steps, key=lambda step: step.connection),
+            key=lambda step: step.connection,
+        )
+        if [s.matches("^DECLARE") for s in steps if s.matches("^(DECLARE|FETCH) own")][-1:] == [True]
+    ]
+    skips = found.step_matches("NOWAIT|SKIP LOCKED")
+    return bool(unfetched) and (found.only_borealis_waits("tuple") or skips)
+
+
+@rule("applications/differences.md", "keeps its rows if its own transaction alters the table")
+def cursor_outlives_a_migration(found: Finding, _: Stage) -> bool:
+    return found.expected_is("55006") and "active queries" in str(found.difference.expected)
 
 
 @rule(
@@ -227,6 +277,8 @@ def another_violation(found: Finding, _: Stage) -> bool:
     several_rows = (
         step is not None and re.search(r"BETWEEN|\), \(|\\copy \S+ \S", step.text()) is not None
     )
+    if found.actual_is("23514") and "moving row" in str(found.difference.expected):
+        return True
     return several_rows and found.expected_is(*violations) and found.actual_is(*violations)
 
 
@@ -237,15 +289,29 @@ def current_of_an_inheritance_parent(found: Finding, _: Stage) -> bool:
 
 @rule(
     "applications/differences.md",
-    "A `repeatable read` transaction keeps the privileges of its snapshot.",
+    "A `repeatable read` transaction keeps the definitions and privileges of its snapshot",
 )
-def privileges_of_the_snapshot(found: Finding, _: Stage) -> bool:
-    refused = found.expected_is("42501") or found.actual_is("42501")
-    return (
-        refused
-        and found.keeps_snapshot()
-        and any_matches(found.committed_meanwhile(), "^(GRANT|REVOKE)|OWNER TO")
-    )
+def definitions_of_the_snapshot(found: Finding, _: Stage) -> bool:
+    serious = found.difference.symptom in (Symptom.CRASH, Symptom.HANG) or found.actual_is("XX000")
+    # A new table, view or plain index changes nothing for statements that do not name it.
+    adds_only = r"^CREATE (TEMP |MATERIALIZED )?(TABLE|VIEW) (IF NOT EXISTS )?(dup|w|n)\b|INTO dup|^COMMENT"
+    names_it = found.step_matches(r"\b(dup|w|n)\b")
+    changes = [step for step in found.committed_meanwhile() if names_it or not step.matches(adds_only)]
+    return found.keeps_snapshot() and not serious and any_matches(changes, DDL)
+
+
+@rule("design/schedules.md", "LOCK NOWAIT of a weaker mode than the transaction holds")
+def nowait_behind_a_waiter(found: Finding, _: Stage) -> bool:
+    if not found.step_matches(r"LOCK \S+ .*NOWAIT") or not found.actual_succeeds():
+        return False
+    step = found.difference.step
+    return any(step.connection in wait.blockers for wait in found.trace.events[-1].waits.values())
+
+
+@rule("design/schedules.md", "A statement on a partition locks its parent there")
+def partition_locks_its_parent(found: Finding, _: Stage) -> bool:
+    on_partition = r"^(?!.*PARTITION).*\bt[12]\b"
+    return found.only_postgres_waits("relation") and either_side(found, on_partition, DDL)
 
 
 @rule("design/schedules.md", "PostgreSQL's own XX000")
@@ -255,6 +321,11 @@ def internal_error_of_postgres(found: Finding, _: Stage) -> bool:
         and not found.actual_is("XX000", "40001")
         and found.difference.actual is not None
     )
+
+
+def takes_snapshot(trace: reference.Trace, step: Step) -> bool:
+    before = trace.transaction(step)[:-1]
+    return all(each.matches("^(BEGIN|SAVEPOINT|RELEASE|ROLLBACK TO|LOCK|SET)") for each in before)
 
 
 def equals_late_start(found: Finding, postgres: Stage, lock_types: tuple[str, ...]) -> bool:
@@ -271,7 +342,7 @@ def equals_late_start(found: Finding, postgres: Stage, lock_types: tuple[str, ..
         if wait.lock_type in lock_types
         and (
             trace.isolation(step) == "read committed"
-            or (wait.lock_type == "relation" and len(trace.transaction(step)) == 2)
+            or (wait.lock_type == "relation" and takes_snapshot(trace, step))
         )
     }
     ended = {
@@ -298,7 +369,7 @@ def equals_late_start(found: Finding, postgres: Stage, lock_types: tuple[str, ..
     return not trace.final or not any(comparison.of_states(other.final, trace.final))
 
 
-@rule("applications/locks.md", "It runs again as a whole, on a newer snapshot")
+@rule("applications/locks.md", "it runs again on a newer snapshot")
 def statement_runs_again(found: Finding, postgres: Stage) -> bool:
     return equals_late_start(found, postgres, ROW_LOCK_TYPES)
 
