@@ -240,11 +240,11 @@ struct KindList {
   static Outcome ForEachObject(const CatalogSnapshot& catalog, const Visit& visit) {
     Outcome outcome;
     Any([&](auto kind) {
-      for (const auto& [id, object] : kind.All(catalog)) {
-        if constexpr (requires { *object; }) {
-          outcome = visit(*object);
+      for (const auto& entry : kind.All(catalog)) {
+        if constexpr (requires { *entry.second; }) {
+          outcome = visit(*entry.second);
         } else {
-          outcome = visit(object);
+          outcome = visit(entry.second);
         }
         if (!outcome.ok()) return true;
       }

@@ -45,8 +45,8 @@ void Txn::NoteRead(ByteView start, ByteView end) {
 Status Txn::GuardRange(ByteView start, ByteView end) {
   if (RecordsReads() || !waits()) return AddReadRange(start, end);
   RETURN_IF_ERROR(EnsureSnapshot().status());
-  const auto [range, is_new] = guarded_.try_emplace({Bytes(start), Bytes(end)}, snapshot_.value());
-  if (is_new) OnUndo([this, range] { guarded_.erase(range); });
+  const auto added = guarded_.try_emplace({Bytes(start), Bytes(end)}, snapshot_.value());
+  if (added.second) OnUndo([this, range = added.first] { guarded_.erase(range); });
   return Status::Ok();
 }
 
