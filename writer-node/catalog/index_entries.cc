@@ -131,7 +131,7 @@ sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const Ind
   txn::ScanSpec spec;
   spec.start = codec.primary().prefix();
   spec.end = wire::PrefixEnd(spec.start);
-  SQL_RETURN_IF_BASE_ERROR(txn->AddReadRange(spec.start, spec.end));
+  SQL_RETURN_IF_BASE_ERROR(txn->GuardRange(spec.start, spec.end));
   constexpr size_t kSeenBytes = 4u << 20;
   spill::SpillMap seen({txn->workspace()}, kSeenBytes);
   // Each row has one entry with a key of its own, so in an empty index every key is new.

@@ -173,6 +173,8 @@ SqlStatus CreateTable(Context& c, const parser::CreateTableStmt& statement) {
   std::ranges::stable_sort(
       clauses, {}, [](const ConstraintClause& clause) { return clause.definition->location; });
   for (const LikeSource& source : sources) SQL_RETURN_IF_ERROR(CopyConstraints(c, source, &table));
+  // A wait for the name must not hold up the tables that foreign keys reference.
+  SQL_RETURN_IF_ERROR(c.Translate(c.store().LockNames(&table)));
   SQL_RETURN_IF_ERROR(AddConstraints(c, &table, std::move(clauses), true));
   SQL_RETURN_IF_ERROR(CheckPartitionedTable(table));
   return parents.empty() ? c.Put(&table) : StoreChild(c, statement, parents, &table);

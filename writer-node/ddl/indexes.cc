@@ -284,6 +284,12 @@ SqlResult<std::optional<IndexDescriptor>> DefineIndex(Context& c, const TableDes
   SQL_RETURN_IF_ERROR(c.access().RequireOnSchema(table.schema_oid, catalog::kCreatePrivilege));
   SQL_ASSIGN_OR_RETURN(IndexDescriptor index, DescribeIndex(c, table, statement));
   index.name = statement.name.empty() ? ChooseIndexName(c, table, index, "idx") : statement.name;
+  if (table.is_partitioned()) {
+    // A definition that cannot be is refused also if its name is taken.
+    TableDescriptor indexed = table;
+    indexed.secondary.push_back(index);
+    SQL_RETURN_IF_ERROR(CheckPartitionedTable(indexed));
+  }
   SQL_ASSIGN_OR_RETURN(const bool free,
                        c.CheckNameIsFree(table.schema, index.name, statement.if_not_exists));
   return free ? std::optional(std::move(index)) : std::nullopt;

@@ -13,6 +13,19 @@ constexpr uint32_t kNextValPrivileges = catalog::kUsagePrivilege | catalog::kUpd
 constexpr uint32_t kCurrValPrivileges = catalog::kUsagePrivilege | catalog::kSelectPrivilege;
 constexpr env::Duration kSequenceWaitMax = std::chrono::seconds(30);
 
+// Waits for ALTER SEQUENCE and holds off later ones. Renews the descriptor after a wait.
+sql::SqlStatus LockSequenceToUse(txn::Txn* txn, StatementRunner& runner,
+                                 catalog::SequencePtr* sequence) {
+  if (txn == nullptr || !txn->waits()) return {};
+  const env::Duration waited = txn->lock_wait();
+  const Status locked = txn->LockTable((*sequence)->id, wire::LockKind::kRowExclusive);
+  SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *txn, nullptr));
+  if (waited == txn->lock_wait()) return {};
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr now, runner.StrongCatalog());
+  if (const auto altered = now->FindSequenceByOid((*sequence)->oid)) *sequence = altered;
+  return {};
+}
+
 }  // namespace
 
 sql::SqlResult<catalog::SequencePtr> SequenceValues::SequenceByOid(uint32_t oid,
@@ -73,15 +86,7 @@ sql::SqlStatus SequenceValues::WithSequence(const std::string& name,
 
 sql::SqlResult<int64_t> SequenceValues::NextVal(uint32_t oid) {
   SQL_ASSIGN_OR_RETURN(catalog::SequencePtr sequence, SequenceByOid(oid, kNextValPrivileges));
-  if (txn::Txn* running = block_.txn(); running != nullptr && running->waits()) {
-    const env::Duration waited = running->lock_wait();
-    const Status locked = running->LockTable(sequence->id, wire::LockKind::kRowExclusive);
-    SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *running, nullptr));
-    if (waited != running->lock_wait()) {  // for ALTER SEQUENCE
-      SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr now, runner_.StrongCatalog());
-      if (const auto altered = now->FindSequenceByOid(oid)) sequence = altered;
-    }
-  }
+  SQL_RETURN_IF_ERROR(LockSequenceToUse(block_.txn(), runner_, &sequence));
   if (const auto again = block_.txn() != nullptr ? block_.txn()->RedrawValue(oid) : std::nullopt) {
     drawn_.last_sequence = oid;
     return drawn_.values[oid] = *again;
@@ -151,6 +156,7 @@ sql::SqlStatus SequenceValues::SetVal(uint32_t oid, int64_t value, bool is_calle
     return {sql::sqlstate::kReadOnlySqlTransaction,
             "cannot execute setval() in a read-only transaction"};
   }
+  SQL_RETURN_IF_ERROR(LockSequenceToUse(block_.txn(), runner_, &sequence));
   SQL_RETURN_IF_ERROR(WithSequence(sequence->name, [&] {
     return services_.catalog->SetVal(block_.txn(), *sequence, value, is_called);
   }));

@@ -75,6 +75,8 @@ SqlResult<std::vector<catalog::TablePtr>> TablesToMaintain(StatementContext& con
     if (!MayMaintain(*snapshot, access, *table)) {
       context.Warn("01000", skipping + "only table or database owner can " + verb + " it");
     } else if (!table->is_virtual) {
+      // Other statements lock a partitioned table before its partitions too.
+      if (table->is_partitioned()) tables.push_back(table);
       std::ranges::move(catalog::LeavesOf(*snapshot, table), std::back_inserter(tables));
     }
   }
@@ -127,7 +129,7 @@ SqlStatus AnalyzeLocked(StatementContext& context, txn::Txn* txn,
                             context.services().catalog->ForTxn(txn));
   const catalog::SnapshotPtr database = now->ForDatabase(named.database);
   const catalog::TablePtr table = database->FindTable(named.id);
-  if (table == nullptr) return {};
+  if (table == nullptr || table->is_partitioned()) return {};
   const auto check_cancel = [&context] {
     return context.functions().CheckCancel().ok() ? Status::Ok()
                                                   : Cancelled("ANALYZE was cancelled");
