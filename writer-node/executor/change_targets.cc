@@ -246,6 +246,9 @@ SqlStatus ChangeTargets::Write(std::span<PlacedChange> changes) {
         change.rows.before,
         change.from->FromNamed(change.to->AsNamed(change.rows.after, &buffer))));
   }
+  failed_at_ = 0;
+  if (std::ranges::any_of(changes, &PlacedChange::moves))
+    SQL_RETURN_IF_ERROR(SettleBeforeMove(state_));
   for (const auto& [member, positions] : by_member) {
     SQL_RETURN_IF_ERROR(WriteToOneTable(changes, positions));
   }

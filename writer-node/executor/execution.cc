@@ -133,11 +133,15 @@ struct Execution::Impl {
     const SqlStatus status = AwaitLocks(RunOnce());
     if (state.plan_outdated) return {Turn::kAnswer, status};
     if (txn.failure() == txn::FailureKind::kStaleStatement && !status.ok()) {
+      may_hold_rows = true;
+      const Bytes changed = txn.conflict() ? txn.conflict()->key : Bytes();
       // A new snapshot also in repeatable read: the old one is this statement's own.
       txn.RestartStatement();
+      ReleaseIfRowIsGone(changed);
       return {txn.waits() ? Turn::kWaited : Turn::kOvertaken};
     }
     const bool nothing = AnswerTells() && state.rows_affected == 0 && rows.empty();
+    may_hold_rows |= !status.ok() || !nothing || txn.skipped_changed();
     // What SKIP LOCKED left out may have changed in a way that still fits. It is looked at again
     // only before "nothing" is answered: where many take from one queue, some row has always just
     // changed.
@@ -162,6 +166,15 @@ struct Execution::Impl {
     return {RejectsGivenRow(*plan, status) ? Turn::kAnswer : Turn::kOvertaken, status};
   }
 
+  // A statement keeps its locks when it runs again, so that it gets on. But the row of a key that
+  // is gone may have moved, and whoever holds its new key may want the old one back.
+  void ReleaseIfRowIsGone(const Bytes& key) {
+    txn::Txn& txn = state.txn();
+    if (key.empty() || !txn.MayFollowRows() || PointTarget(*plan) != nullptr) return;
+    const Result<std::optional<Bytes>> row = txn.GetAt(txn.snapshot(), key);
+    if (row.ok() && !row->has_value()) txn.RollbackTo(savepoint);
+  }
+
   // An error that follows from what was read stands only once the rows are locked and unchanged.
   SqlStatus AwaitLocks(SqlStatus status) {
     const bool interrupted = !status.ok() && status.sqlstate().starts_with("57");
@@ -170,9 +183,14 @@ struct Execution::Impl {
     return settled.ok() ? status : settled;
   }
 
-  // A statement that found nothing to do leaves nothing behind that would have to be certified.
+  // A statement that found nothing to do leaves nothing behind that would have to be certified. In
+  // a block that waits for locks, it keeps the partitions that it has locked, unless those go with
+  // the rows of an earlier turn. ON CONFLICT DO UPDATE keeps a row even if its condition fails.
   SqlStatus Settle(SqlStatus status) {
-    if (status.ok()) state.txn().RollbackTo(savepoint);
+    const bool upserts = plan->command == planner::CommandKind::kInsert;
+    const bool keeps_locks =
+        state.txn().waits() && !state.context.auto_commit && (upserts || !may_hold_rows);
+    if (status.ok() && !keeps_locks) state.txn().RollbackTo(savepoint);
     return status;
   }
 
@@ -239,6 +257,7 @@ struct Execution::Impl {
   planner::PlanRef plan;
   std::optional<uint64_t> notice_mark;
   bool start_local = false;
+  bool may_hold_rows = false;  // a turn has gone so far as to lock rows
   txn::Shortcut shortcut = txn::Shortcut::kNone;
   std::optional<txn::RestartScope> scope;
   ExecState state;

@@ -53,14 +53,23 @@ class FamilyScanOp final : public Operator {
     size_t member = 0;
   };
 
+  // Rows are kept to be changed or locked, and then the members are locked like their root.
+  wire::LockKind MemberLockMode() const {
+    if (!node_.keeps_rows) return wire::LockKind::kAccessShare;
+    const TableId root = node_.family->members[0].table->id;
+    const auto& locks = state_->plan.locks;
+    const auto named =
+        std::ranges::find_if(locks, [root](const auto& lock) { return lock.relation->id == root; });
+    return named == locks.end() ? wire::LockKind::kRowShare : named->mode;
+  }
+
   // Does for a member what the session and Execution do for the tables that a statement names.
   SqlStatus Reach(size_t member) {
     if (!scans_.try_emplace(member).second) return {};
     env::HoldLoopLock();
     txn::Txn& txn = state_->txn();
     const TableId table = node_.family->members[member].table->id;
-    SQL_RETURN_IF_ERROR(state_->TxnError(txn.LockReachedTable(
-        table, node_.keeps_rows ? wire::LockKind::kRowShare : wire::LockKind::kAccessShare)));
+    SQL_RETURN_IF_ERROR(state_->TxnError(txn.LockReachedTable(table, MemberLockMode())));
     if (state_->plan.read_only) return {};
     return state_->TxnError(
         catalog::UseDefinition(&txn, *node_.family->members[member].table, /*may_change=*/false));

@@ -106,8 +106,11 @@ class FollowingLockRowsOp final : public Operator {
     if (!next_moved_) {
       SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(row));
       if (more) return true;
-      SQL_RETURN_IF_ERROR(follower_.CollectMovedRows(*node_.child, &moved_));
       next_moved_ = 0;
+    }
+    // A row may move again before its new key is locked.
+    if (*next_moved_ == moved_.size()) {
+      SQL_RETURN_IF_ERROR(follower_.CollectMovedRows(*node_.child, &moved_));
     }
     if (*next_moved_ == moved_.size()) return false;
     RowStore::Reader reader = moved_.NewReader();

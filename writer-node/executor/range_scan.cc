@@ -11,10 +11,10 @@ RangeScan::RangeScan(const planner::PlanNode& node, const RowReader* reader,
     : node_(node),
       reader_(reader),
       state_(reader->state()),
-      condition_(filter),
+      condition_(state_->ConditionToTest(filter)),
       walker_(reader, index, entries_only),
       rows_(reader->access().table->columns.size()),
-      filter_(filter, &state_->eval, PaceOf(state_)) {}
+      filter_(condition_, &state_->eval, PaceOf(state_)) {}
 
 void RangeScan::Start(std::vector<KeyRange> ranges, bool backward) {
   parallel_ = nullptr;

@@ -3,19 +3,6 @@
 #include "writer-node/catalog/definition_fence.h"
 
 namespace borealis::executor {
-namespace {
-
-// Privileges were checked for the statement as a whole, so a GRANT meanwhile does not concern it.
-bool IsSameForRows(const catalog::TableDescriptor& planned, const catalog::TableDescriptor& now) {
-  if (&planned == &now || planned == now) return true;
-  catalog::TableDescriptor adjusted = now;
-  adjusted.acl = planned.acl;
-  adjusted.comment = planned.comment;
-  adjusted.schema_version = planned.schema_version;
-  return adjusted == planned;
-}
-
-}  // namespace
 
 // The definition is certified from the transaction's present snapshot on. Where that can move while
 // the statement runs, it may be newer than the catalog that the plan was checked against.
@@ -34,8 +21,10 @@ SqlResult<const catalog::CatalogSnapshot*> ReachTableOrRenew(ExecState* state,
   const Result<catalog::SnapshotPtr> all = state->context.catalog->ForTxn(&txn);
   if (!all.ok()) return state->TxnError(all.status());
   catalog::SnapshotPtr catalog = (*all)->ForDatabase(table.database);
+  // A new version may be all that differs: after a sibling's ATTACH, or a new key that references
+  // it.
   const catalog::TablePtr now = catalog->FindTable(table.id);
-  if (now != nullptr && IsSameForRows(table, *now)) return kCurrent;
+  if (now != nullptr && (now.get() == &table || *now == table)) return kCurrent;
   std::vector<catalog::SnapshotPtr>& kept = state->newer_catalogs;
   if (kept.empty() || kept.back() != catalog) kept.push_back(std::move(catalog));
   return kept.back().get();

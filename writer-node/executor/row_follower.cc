@@ -53,6 +53,7 @@ SqlResult<RowFate> RowFollower::Lock(size_t target, txn::AccessKind mode, txn::W
   RowFate fate = RowFate::kUnchanged;
   std::optional<Bytes> value;
   SQL_RETURN_IF_ERROR(state_->WithLocks([&]() -> SqlStatus {
+    const txn::Savepoint before_lock = txn.SetSavepoint();
     const Result<bool> locked = txn.Lock(stored.key, mode, policy);
     SQL_RETURN_IF_ERROR(state_->TxnError(locked.ok() ? txn.AwaitLocks() : locked.status()));
     if (!*locked) fate = RowFate::kSkipped;
@@ -61,10 +62,14 @@ SqlResult<RowFate> RowFollower::Lock(size_t target, txn::AccessKind mode, txn::W
     Result<std::optional<Bytes>> newest = txn.Get(stored.key);
     if (!newest.ok()) return state_->TxnError(newest.status());
     value = *std::move(newest);
-    if (!value) fate = RowFate::kGone;
+    if (value) return {};
+    // Whoever holds the row's new key may want the old one back.
+    txn.RollbackTo(before_lock);
+    fate = RowFate::kGone;
+    lost_row_ = true;
+    met_[stored.key] = false;
     return {};
   }));
-  lost_row_ |= fate == RowFate::kGone;
   if (!value) return fate;
   Row newest(stored.table->columns.size());
   SQL_RETURN_IF_BASE_ERROR(
@@ -76,21 +81,25 @@ bool RowFollower::IsAffected(const std::vector<size_t>& slots) const {
   return std::ranges::find_first_of(slots, changed_slots_) != slots.end();
 }
 
-SqlResult<bool> RowFollower::StillQualifies(Row* input) {
-  if (changed_slots_.empty()) return true;
-  if (IsAffected(recheck_.opaque_slots)) return state_->TxnError(state_->txn().StaleStatement());
-  const auto is_due = [this](const planner::DependentExpr& part) {
-    return part.is_volatile || IsAffected(part.slots);
-  };
-  bool passes = true;
-  for (size_t i = 0; passes && i < recheck_.conditions.size(); ++i) {
-    if (!is_due(recheck_.conditions[i])) continue;
-    SQL_ASSIGN_OR_RETURN(passes, state_->Passes(recheck_.conditions[i].expr, *input));
+template <typename Predicate>
+SqlResult<bool> RowFollower::Evaluate(const Predicate& is_due, Row* input) {
+  for (const planner::DependentExpr& condition : recheck_.conditions) {
+    if (!is_due(condition)) continue;
+    SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(condition.expr, *input));
+    if (!passes) return false;
   }
-  for (size_t i = 0; passes && i < recheck_.outputs.size(); ++i) {
+  for (size_t i = 0; i < recheck_.outputs.size(); ++i) {
     if (!is_due(recheck_.outputs[i])) continue;
     SQL_ASSIGN_OR_RETURN((*input)[i], state_->Eval(*recheck_.outputs[i].expr, *input));
   }
+  return true;
+}
+
+SqlResult<bool> RowFollower::StillQualifies(Row* input) {
+  if (changed_slots_.empty()) return true;
+  if (IsAffected(recheck_.opaque_slots)) return state_->TxnError(state_->txn().StaleStatement());
+  SqlResult<bool> passes = Evaluate(
+      [this](const auto& part) { return part.is_volatile || IsAffected(part.slots); }, input);
   DropRow();
   return passes;
 }
@@ -124,29 +133,76 @@ SqlStatus RowFollower::LockAhead(const Spool& inputs, size_t begin, size_t end,
   });
 }
 
-SqlStatus RowFollower::CollectMovedRows(const planner::PlanNode& child, Spool* moved) {
-  if (!std::exchange(lost_row_, false) || !recheck_.may_rescan) return {};
-  const Version snapshot = state_->txn().snapshot();
-  const auto is_new = [&](const Row& input) -> SqlResult<bool> {
-    for (const planner::LockedRow& row : recheck_.rows) {
-      const Bytes key = StoredRowOf(row, input).key;
-      if (state_->txn().HasWritten(key)) continue;
-      const Result<std::optional<Bytes>> then = state_->txn().GetAt(snapshot, key);
-      if (!then.ok()) return state_->TxnError(then.status());
-      if (!then->has_value()) return true;
+SqlResult<bool> RowFollower::HasNewKey(const Row& input, Version snapshot) {
+  if (!HasRow(input)) return false;
+  for (const planner::LockedRow& row : recheck_.rows) {
+    const Bytes key = StoredRowOf(row, input).key;
+    if (state_->txn().HasWritten(key)) continue;
+    if (const auto known = met_.find(key); known != met_.end()) {
+      if (!known->second) return true;
+      continue;
     }
-    return false;
-  };
-  return state_->WithLocks([&]() -> SqlStatus {
+    const Result<std::optional<Bytes>> then = state_->txn().GetAt(snapshot, key);
+    if (!then.ok()) return state_->TxnError(then.status());
+    if (!then->has_value()) return true;
+  }
+  return false;
+}
+
+SqlStatus RowFollower::ProbeForNewKeys(const planner::PlanNode& child, Spool* found) {
+  const Version snapshot = state_->txn().snapshot();
+  state_->probing = true;
+  SqlStatus status = state_->WithLocks([&]() -> SqlStatus {
     const OperatorPtr scan = Build(state_, child);
     SQL_RETURN_IF_ERROR(scan->Open());
     for (Row input;;) {
       SQL_ASSIGN_OR_RETURN(const bool more, scan->Next(&input));
       if (!more) return {};
-      SQL_ASSIGN_OR_RETURN(const bool wanted, is_new(input));
-      if (wanted) SQL_RETURN_IF_ERROR(moved->Append(input));
+      SQL_ASSIGN_OR_RETURN(const bool wanted, HasNewKey(input, snapshot));
+      if (wanted) SQL_RETURN_IF_ERROR(found->Append(input));
     }
   });
+  state_->probing = false;
+  return status;
+}
+
+SqlStatus RowFollower::CollectMovedRows(const planner::PlanNode& child, Spool* moved) {
+  if (!std::exchange(lost_row_, false) || !recheck_.may_rescan) return {};
+  Spool found(state_);
+  SQL_RETURN_IF_ERROR(ProbeForNewKeys(child, &found));
+  RowStore::Reader reader = found.NewReader();
+  for (size_t i = 0; i < found.size(); ++i) {
+    SQL_ASSIGN_OR_RETURN(const Row* const probed, reader.At(i));
+    Row input = *probed;
+    for (const planner::LockedRow& row : recheck_.rows) met_[StoredRowOf(row, input).key] = true;
+    SQL_ASSIGN_OR_RETURN(const bool passes,
+                         Evaluate([](const auto& part) { return part.is_volatile; }, &input));
+    if (passes) SQL_RETURN_IF_ERROR(moved->Append(std::move(input)));
+  }
+  return {};
+}
+
+// Both lists are mostly in the order of the source, so each search starts behind the last match.
+SqlStatus RowFollower::Rejoin(const Spool& lost, const Spool& moved, Spool* inputs) const {
+  const auto same = [](const Datum& a, const Datum& b) { return sql::Identical(a, b); };
+  RowStore::Reader lost_reader = lost.NewReader();
+  RowStore::Reader moved_reader = moved.NewReader();
+  for (size_t i = 0, next = 0; i < lost.size(); ++i) {
+    SQL_ASSIGN_OR_RETURN(const Row* const was, lost_reader.At(i));
+    Row input = *was;
+    ClearRow(&input);
+    for (size_t tried = 0; tried < moved.size(); ++tried) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      SQL_ASSIGN_OR_RETURN(const Row* const now, moved_reader.At(next++ % moved.size()));
+      Row source = *now;
+      ClearRow(&source);
+      if (!std::ranges::equal(source, input, same)) continue;
+      input = *now;
+      break;
+    }
+    SQL_RETURN_IF_ERROR(inputs->Append(std::move(input)));
+  }
+  return {};
 }
 
 }  // namespace borealis::executor

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "writer-node/executor/spool.h"
@@ -43,9 +44,15 @@ class RowFollower {
   // Replaces that row by nulls.
   void ClearRow(Row* input) const;
 
-  // A row that is gone may have moved to another key, which nothing points to. If there was one,
-  // this runs `child` again and collects its rows whose keys are newer than the snapshot.
+  // Returns whether Lock() has found a row gone since the last CollectMovedRows().
+  bool has_lost_rows() const { return lost_row_; }
+  // A row that is gone may have moved to another key, which nothing points to. So this runs `child`
+  // again, and collects its rows whose keys the statement has not met. Volatile conditions and
+  // outputs are evaluated for those alone.
   SqlStatus CollectMovedRows(const planner::PlanNode& child, Spool* moved);
+  // For MERGE. Adds each of the `lost` inputs to *inputs: joined with the row among `moved` that
+  // the same source row has now, or else with none.
+  SqlStatus Rejoin(const Spool& lost, const Spool& moved, Spool* inputs) const;
 
  private:
   struct Stored {
@@ -58,11 +65,19 @@ class RowFollower {
   // Returns whether anything differs.
   bool Replace(const planner::LockedRow& row, const Stored& stored, Row newest, Row* input);
   bool IsAffected(const std::vector<size_t>& slots) const;
+  // Evaluates the conditions and outputs that `is_due` selects.
+  template <typename Predicate>
+  SqlResult<bool> Evaluate(const Predicate& is_due, Row* input);
+  SqlResult<bool> HasNewKey(const Row& input, Version snapshot);
+  SqlStatus ProbeForNewKeys(const planner::PlanNode& child, Spool* found);
 
   ExecState* const state_;
   const planner::Recheck& recheck_;
   std::vector<size_t> changed_slots_;
   bool lost_row_ = false;
+  // The keys of which the snapshot does not tell whether the statement has met their rows: true for
+  // a row that was collected, false for one that was gone.
+  std::map<Bytes, bool> met_;
 };
 
 }  // namespace borealis::executor

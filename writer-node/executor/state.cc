@@ -98,10 +98,25 @@ SqlStatus ExecState::CertifyReads(const planner::PlanNode& node, const std::vect
   return {};
 }
 
+const sql::Expr* ExecState::ConditionToTest(const sql::Expr* condition) {
+  if (!probing || condition == nullptr || !sql::IsVolatile(*condition)) return condition;
+  const auto [probed, is_new] = probed_conditions_.try_emplace(condition);
+  if (is_new && condition->kind == sql::ExprKind::kAnd) {
+    std::vector<sql::ExprPtr> parts;
+    for (const sql::ExprPtr& part : condition->args) {
+      if (const sql::Expr* const kept = ConditionToTest(part.get()))
+        parts.push_back(sql::Clone(*kept));
+    }
+    if (!parts.empty()) probed->second = sql::MakeAnd(std::move(parts));
+  }
+  return probed->second.get();
+}
+
 SqlResult<bool> ExecState::Passes(const sql::ExprPtr& condition, const Row& row) {
-  if (condition == nullptr) return true;
+  const sql::Expr* const tested = probing ? ConditionToTest(condition.get()) : condition.get();
+  if (tested == nullptr) return true;
   bool passes = false;
-  SQL_RETURN_IF_ERROR(sql::EvalPredicate(*condition, eval, row.data(), &passes));
+  SQL_RETURN_IF_ERROR(sql::EvalPredicate(*tested, eval, row.data(), &passes));
   return passes;
 }
 

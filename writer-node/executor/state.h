@@ -69,6 +69,9 @@ class ExecState : public sql::SubplanRunner {
   bool plan_outdated = false;
   // Catalogs that are newer than the plan, by which foreign keys were checked.
   std::vector<catalog::SnapshotPtr> newer_catalogs;
+  // Operators run a second time, and must call nothing volatile: such conditions pass, and such
+  // outputs are null (RowFollower::CollectMovedRows).
+  bool probing = false;
   txn::RestartScope* restart_scope = nullptr;  // null for what cannot run again
   // The running operator may compute without the loop lock (parallel_operators.h).
   bool parallel = false;
@@ -144,6 +147,8 @@ class ExecState : public sql::SubplanRunner {
   SqlResult<Datum> Eval(const sql::Expr& expr) { return sql::Eval(expr, eval, nullptr); }
   // Overwrites *values. `row` may be null.
   SqlStatus EvalAll(const std::vector<sql::ExprPtr>& exprs, const Datum* row, Row* values);
+  // Returns the condition, or while `probing` its parts that are not volatile. Both may be null.
+  const sql::Expr* ConditionToTest(const sql::Expr* condition);
   // A null expression is true.
   SqlResult<bool> Passes(const sql::ExprPtr& condition, const Row& row);
   SqlStatus Bind(const std::vector<planner::ParamBinding>& bindings, const Datum* row);
@@ -157,6 +162,7 @@ class ExecState : public sql::SubplanRunner {
   SqlStatus CheckWriterMemory() const;
 
   std::map<const catalog::TableDescriptor*, std::unique_ptr<catalog::TableCodec>> codecs_;
+  std::map<const sql::Expr*, sql::ExprPtr> probed_conditions_;
   std::vector<std::unique_ptr<SubplanState>> subplans_;
   std::vector<std::unique_ptr<CteState>> ctes_;
   size_t memory_used_ = 0;

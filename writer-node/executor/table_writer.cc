@@ -15,9 +15,9 @@ txn::AccessKind AccessKindOf(const catalog::IndexEntry& entry) {
   return entry.exclusive ? txn::AccessKind::kUpdate : txn::AccessKind::kWriteUnchecked;
 }
 
-// Only such an index can be the target of a foreign key.
+// Only such an index can be the target of a foreign key. PostgreSQL counts deferrable ones too.
 bool IsReferenceable(const catalog::IndexDescriptor& index) {
-  return index.unique && !index.deferrable && index.predicate_sql.empty() &&
+  return index.unique && index.predicate_sql.empty() &&
          std::all_of(index.columns.begin(), index.columns.end(),
                      [](const catalog::IndexColumn& part) { return part.expression_sql.empty(); });
 }
@@ -118,6 +118,12 @@ SqlStatus TableWriter::PrepareTerms(size_t index, const RowChange& change, Step*
     if (lacks(before, entry)) step->entries.push_back({index, std::nullopt, entry});
   }
   return {};
+}
+
+// Otherwise it could hold a key that its row has left, and wait for the one that the row has now.
+SqlStatus SettleBeforeMove(ExecState* state) {
+  const bool is_noting = !state->plan.acts && state->restart_scope != nullptr;
+  return is_noting && state->txn().waits() ? state->SettleLocks() : SqlStatus();
 }
 
 SqlResult<TableWriter::Step> TableWriter::Prepare(const RowChange& change) {
@@ -371,6 +377,11 @@ SqlResult<std::vector<TableWriter::Step>> TableWriter::PrepareAll(
       SQL_RETURN_IF_ERROR(published->NoteKeys(KeysOf(steps[current_])));
     }
   }
+  const auto moves = [](const Step& step) {
+    return !step.old_key.empty() && !step.new_key.empty() && step.old_key != step.new_key;
+  };
+  current_ = 0;
+  if (std::ranges::any_of(steps, moves)) SQL_RETURN_IF_ERROR(SettleBeforeMove(state_));
   return steps;
 }
 

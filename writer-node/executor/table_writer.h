@@ -115,4 +115,7 @@ class TableWriter {
   const Row* moved_ = nullptr;  // during MoveOut()
 };
 
+// Waits for the locks of rows that get another primary key or partition, before they ask for that.
+SqlStatus SettleBeforeMove(ExecState* state);
+
 }  // namespace borealis::executor

@@ -30,7 +30,7 @@ class FilterOp final : public Operator {
       if (passes) return true;
     }
   }
-  bool YieldsBatches() const override { return child_->YieldsBatches(); }
+  bool YieldsBatches() const override { return !state_->probing && child_->YieldsBatches(); }
   SqlResult<sql::RowBatch> NextBatch() override {
     if (node_.once) return open_ ? child_->NextBatch() : sql::RowBatch();
     if (!batches_) batches_.emplace(node_.condition.get(), &state_->eval, PaceOf(state_));
@@ -57,7 +57,7 @@ class ProjectOp final : public Operator {
     pending_ = {};
     return child_->Open();
   }
-  bool YieldsBatches() const override { return child_->YieldsBatches(); }
+  bool YieldsBatches() const override { return !state_->probing && child_->YieldsBatches(); }
   SqlResult<sql::RowBatch> NextBatch() override {
     if (!batches_) {
       batches_.emplace(sql::BatchProjection::ColumnsOf(node_.exprs), &state_->eval, PaceOf(state_));
@@ -70,11 +70,21 @@ class ProjectOp final : public Operator {
   SqlResult<bool> Next(Row* row) override {
     SQL_ASSIGN_OR_RETURN(bool more, child_->Next(&input_));
     if (!more) return false;
-    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.exprs, input_.data(), row));
+    SQL_RETURN_IF_ERROR(state_->probing ? Probe(row)
+                                        : state_->EvalAll(node_.exprs, input_.data(), row));
     return true;
   }
 
  private:
+  SqlStatus Probe(Row* row) {
+    row->assign(node_.exprs.size(), Datum());
+    for (size_t i = 0; i < row->size(); ++i) {
+      if (sql::IsVolatile(*node_.exprs[i])) continue;
+      SQL_ASSIGN_OR_RETURN((*row)[i], state_->Eval(*node_.exprs[i], input_));
+    }
+    return {};
+  }
+
   ExecState* const state_;
   const planner::Project& node_;
   OperatorPtr child_;

@@ -53,14 +53,22 @@ class ChangingOp : public DmlOp {
     may_repeat_ = state_->plan.modifying_ctes || (inputs.size() > 1 && !ChildIsScan());
     KeySet changed(*state_);
     SQL_RETURN_IF_ERROR(ChangeAll(inputs, &changed));
-    if (follower_ && node_.kind != planner::NodeKind::kMerge) {
-      Spool moved(state_);
-      SQL_RETURN_IF_ERROR(follower_->CollectMovedRows(*node_.child, &moved));
-      may_repeat_ = true;
-      SQL_RETURN_IF_ERROR(ChangeAll(moved, &changed));
-    }
+    // A row may move again before its new key is locked.
+    while (follower_ && follower_->has_lost_rows()) SQL_RETURN_IF_ERROR(ChangeMovedRows());
     // A BEFORE STATEMENT trigger may have changed some of the rows.
     return state_->plan.code.runs ? targets_.WriteQueued(0) : targets_.WriteQueued();
+  }
+
+  SqlStatus ChangeMovedRows() {
+    Spool moved(state_);
+    SQL_RETURN_IF_ERROR(follower_->CollectMovedRows(*node_.child, &moved));
+    may_repeat_ = true;
+    KeySet changed(*state_);
+    if (node_.kind != planner::NodeKind::kMerge) return ChangeAll(moved, &changed);
+    Spool inputs(state_);
+    SQL_RETURN_IF_ERROR(follower_->Rejoin(lost_, moved, &inputs));
+    lost_.Clear();
+    return ChangeAll(inputs, &changed);
   }
 
   SqlStatus ChangeAll(const Spool& inputs, KeySet* changed) {
@@ -93,9 +101,11 @@ class ChangingOp : public DmlOp {
       return prepares_first ? Change(std::move(change), input)
                             : PrepareAndChange(std::move(change), input);
     }
+    const bool merges = node_.kind == planner::NodeKind::kMerge;
+    if (fate == RowFate::kGone) return merges ? lost_.Append(std::move(input)) : SqlStatus();
     SQL_ASSIGN_OR_RETURN(const bool qualifies, follower_->StillQualifies(&input));
-    if (fate == RowFate::kGone || !qualifies) {
-      if (node_.kind != planner::NodeKind::kMerge) return {};
+    if (!qualifies) {
+      if (!merges) return {};
       follower_->ClearRow(&input);
     }
     SQL_ASSIGN_OR_RETURN(change, ChangeOf(input, nullptr));
@@ -119,6 +129,7 @@ class ChangingOp : public DmlOp {
   }
 
   std::optional<RowFollower> follower_;
+  Spool lost_{state_};      // the inputs of MERGE whose rows were gone
   bool may_repeat_ = true;  // a row may come twice, or may have been changed by a WITH query
 };
 

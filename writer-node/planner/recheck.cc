@@ -67,6 +67,11 @@ DependentExpr MakeDependent(Planner& planner, const Recheck& recheck, const sql:
   return made;
 }
 
+// A second scan leaves out volatile expressions, but not those that hide the call in a sub-select.
+bool CanBeProbed(const binder::Statement& statement, const sql::Expr& expr) {
+  return sql::IsVolatile(expr) || !binder::CallsVolatile(statement, expr);
+}
+
 class RecheckPlanner {
  public:
   RecheckPlanner(Planner& planner, std::span<const binder::From* const> locked,
@@ -79,7 +84,7 @@ class RecheckPlanner {
       for (const ExprPtr& part : condition->args) AddCondition(part.get());
       return;
     }
-    out_.may_rescan &= !binder::CallsVolatile(*planner_.statement_, *condition);
+    out_.may_rescan &= CanBeProbed(*planner_.statement_, *condition);
     DependentExpr made = MakeDependent(planner_, out_, *condition, ids_);
     if (made.expr != nullptr) out_.conditions.push_back(std::move(made));
   }
@@ -151,7 +156,7 @@ std::unique_ptr<Recheck> PlanRecheck(Planner& planner, std::span<const binder::F
 void AddRecheckedOutputs(Planner& planner, const binder::Query& query, const std::vector<int>& ids,
                          Recheck* recheck) {
   for (const binder::OutputColumn& output : query.outputs) {
-    recheck->may_rescan &= !binder::CallsVolatile(*planner.statement_, *output.expr);
+    recheck->may_rescan &= CanBeProbed(*planner.statement_, *output.expr);
     recheck->outputs.push_back(MakeDependent(planner, *recheck, *output.expr, ids));
   }
 }
