@@ -97,7 +97,9 @@ def definition_changed_since_the_snapshot(found: Finding, _: Stage) -> bool:
 @rule("applications/transactions.md", "fails with 40001 if others changed the rows in between")
 def rows_changed_before_a_migration(found: Finding, _: Stage) -> bool:
     changed = any_matches(found.committed_meanwhile(), WRITES)
-    return fails_on_old_snapshot(found) and changed and any_matches(found.own_steps(), DDL)
+    # With the whole table locked, a changed row shows only at COMMIT.
+    fails = found.actual_is("40001") or found.expected_is("40001")
+    return fails and found.keeps_snapshot() and changed and any_matches(found.own_steps(), DDL)
 
 
 @rule("concepts.md", "`serializable` certifies every read")
@@ -198,14 +200,15 @@ def objects_are_locked(found: Finding, _: Stage) -> bool:
     return found.only_borealis_waits("relation") and either_side(found, CHANGES_OBJECT, DDL)
 
 
-@rule("applications/locks.md", "A statement fails, or IF NOT EXISTS skips it.")
+@rule("applications/locks.md", "If it fails, or IF NOT EXISTS skips it")
 def fails_before_or_after_a_wait(found: Finding, _: Stage) -> bool:
     if not (found.only_borealis_waits("relation") or found.only_postgres_waits("relation")):
         return False
     answer = found.difference.expected or found.difference.actual
     skipped = found.step_matches("IF NOT EXISTS") and str(answer) == "CREATE TABLE AS"
-    # These do not depend on rows, and none of them is the outcome of a wait.
-    return skipped or (found.step_matches(DDL) and answer.outcome.startswith(("42", "2BP", "0A")))
+    # None of these is the outcome of a wait.
+    refused = answer.outcome.startswith(("42", "2BP", "0A", "23503"))
+    return skipped or (refused and found.step_matches(f"{DDL}|^PREPARE"))
 
 
 @rule("applications/locks.md", "it may hold locks that PostgreSQL would take afterwards")
@@ -233,7 +236,8 @@ def cursor_locks_at_declare(found: Finding, _: Stage) -> bool:
             sorted(found.schedule().steps, key=lambda step: step.connection),
             key=lambda step: step.connection,
         )
-        if [s.matches("^DECLARE") for s in steps if s.matches("^(DECLARE|FETCH) own")][-1:] == [True]
+        if [s.matches("^DECLARE") for s in steps if s.matches("^(DECLARE|FETCH) own")][-1:]
+        == [True]
     ]
     skips = found.step_matches("NOWAIT|SKIP LOCKED")
     return bool(unfetched) and (found.only_borealis_waits("tuple") or skips)
@@ -294,10 +298,37 @@ def current_of_an_inheritance_parent(found: Finding, _: Stage) -> bool:
 def definitions_of_the_snapshot(found: Finding, _: Stage) -> bool:
     serious = found.difference.symptom in (Symptom.CRASH, Symptom.HANG) or found.actual_is("XX000")
     # A new table, view or plain index changes nothing for statements that do not name it.
-    adds_only = r"^CREATE (TEMP |MATERIALIZED )?(TABLE|VIEW) (IF NOT EXISTS )?(dup|w|n)\b|INTO dup|^COMMENT"
+    adds_only = (
+        r"^CREATE (TEMP |MATERIALIZED )?(TABLE|VIEW) (IF NOT EXISTS )?(dup|w|n)\b|INTO dup|^COMMENT"
+    )
     names_it = found.step_matches(r"\b(dup|w|n)\b")
-    changes = [step for step in found.committed_meanwhile() if names_it or not step.matches(adds_only)]
+    changes = [
+        step for step in found.committed_meanwhile() if names_it or not step.matches(adds_only)
+    ]
     return found.keeps_snapshot() and not serious and any_matches(changes, DDL)
+
+
+@rule("design/schedules.md", "A session may go by cached catalog entries there")
+def outdated_cache_of_postgres(found: Finding, _: Stage) -> bool:
+    if found.actual_is("0A000") and "cached plan" in str(found.difference.actual):
+        return found.step_matches(r"\bdup\b") and found.uses("TEMP TABLE")
+    of_types = r"\b(TYPE|DOMAIN|FUNCTION|ROLE|SCHEMA)\b|mood|pair|\bf\("
+    changed = any_matches(found.committed_meanwhile(also_before=4), CHANGES_OBJECT)
+    return (
+        found.difference.symptom is Symptom.OUTCOME
+        and changed
+        and found.step_matches(of_types)
+        and not found.actual_is("40001", "XX000")
+    )
+
+
+@rule("design/schedules.md", "ON CONFLICT without a target refuses a deferrable key there")
+def conflict_before_a_deferrable_key(found: Finding, _: Stage) -> bool:
+    return (
+        found.actual_is("55000")
+        and found.step_matches("ON CONFLICT DO NOTHING")
+        and found.uses("DEFERRABLE")
+    )
 
 
 @rule("design/schedules.md", "LOCK NOWAIT of a weaker mode than the transaction holds")
@@ -374,10 +405,8 @@ def statement_runs_again(found: Finding, postgres: Stage) -> bool:
     return equals_late_start(found, postgres, ROW_LOCK_TYPES)
 
 
-@rule("design/row-and-table-locks.md", "A statement that waited moves its snapshot there")
+@rule("applications/locks.md", "It then sees what the holder has committed")
 def newer_snapshot_after_a_table_lock(found: Finding, postgres: Stage) -> bool:
-    # PostgreSQL keeps the snapshot from before the wait for COPY TO, CREATE TABLE AS and the like,
-    # and for the first statement of a `repeatable read` transaction.
     differs_in_rows = found.difference.symptom in (
         Symptom.RESULT,
         Symptom.STATE,
