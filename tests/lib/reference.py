@@ -77,7 +77,7 @@ def settings(db):
 def errors(_db):
     codes = set()
     for folder in ("common/sql", "writer-node"):
-        for file in (interface.ROOT / folder).rglob("*.cc"):
+        for file in [*(interface.ROOT / folder).rglob("*.cc"), *(interface.ROOT / folder).glob("sqlstate.h")]:
             if not file.name.endswith(("_test.cc", "_fuzz.cc")):
                 codes |= set(re.findall(r'"((?:[0-7][0-9A-Z]|XX)[0P12][0-9A-Z]{2})"', file.read_text()))
     # The names are PostgreSQL's, from the file that its server package installs.
