@@ -76,6 +76,10 @@ bool Client::OnFrame(const wire::LockFrame& frame) {
   bool has_welcome = false;
   for (const wire::LockMessage& message : frame.messages) {
     has_welcome |= message.type == Type::kWelcome;
+    // A leader has applied all earlier commits before it serves locks. If disks have lost some, the
+    // version heard before may never come back, and every statement would wait for it. A deposed
+    // leader's lower version is as harmless as its grants, which certification checks.
+    if (message.type == Type::kWelcome) leader_version_ = frame.version;
     OnMessage(message);
   }
   if (state_ == State::kWelcome) served_ = now_;
