@@ -178,6 +178,8 @@ ExprPtr Binder::BindAggregate(const parser::FunctionCall& call, const std::strin
          call.location);
   }
   AggregateSpec spec;
+  // A default allows no aggregate, but a column in its arguments is the error that is reported.
+  if (clause == Clause::kDefault) BindExprs(call.args, scope, clause);
   BindAggregateArgs(*this, call, name, scope, &spec);
   std::set<int> used;
   std::vector<ExprPtr> direct_args = std::exchange(spec.direct_args, {});  // they decide no level
