@@ -207,6 +207,25 @@ TEST_F(LifecycleTest, AClusterOfRelease01RunsOnAndUpgradesWithOneStop) {
   EXPECT_EQ(Status()["minVersion"], "0.3");
 }
 
+TEST_F(LifecycleTest, ANewClusterFromAManifestOfRelease02GetsTheOperatorsImages) {
+  World();
+  Change(R"({"version": "0.2"})");
+  Converge();
+  EXPECT_EQ(Images(), R"(["s:2","w:2"])");
+}
+
+TEST_F(LifecycleTest, AClusterOfRelease02TakesImagesOfThatReleasesTag) {
+  Healthy();
+  const Json identity = Get(kube::ConfigMaps(), "shop-identity");
+  std::string data = identity["data"].dump();
+  for (size_t at = 0; (at = data.find("0.3", at)) != std::string::npos;) data[at + 2] = '2';
+  Edit(kube::ConfigMaps(), "shop-identity", (R"({"data": )" + data + "}").c_str());
+  Change(R"({"version": "0.2"})");
+  Operate(R"({"type": "Restart", "restart": {"updateImages": true}})");
+  Converge();
+  EXPECT_EQ(Images(), R"(["s:0.2.0","w:0.2.0"])");
+}
+
 TEST_F(LifecycleTest, TheLevelRisesAfterTheSoakTimeAndThenThereIsNoWayBack) {
   Healthy();
   Change(R"({"version": "0.4", "upgrade": {"soakSeconds": 600}})");

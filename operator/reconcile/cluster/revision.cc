@@ -15,6 +15,7 @@ namespace {
 static_assert(std::string_view(kSoftwareVersion).starts_with(specs::kOwnVersion));
 
 constexpr char kFirstRelease[] = "0.1";
+constexpr char kSecondRelease[] = "0.2";
 
 // Returns the image with another tag.
 std::string Retagged(std::string image, const std::string& tag) {
@@ -30,7 +31,8 @@ specs::Revision Published(const Context& context, const std::string& version) {
   if (listed != context.releases.end() || version == specs::kOwnVersion) {
     return {version, {images.storage, images.writer, ""}};
   }
-  return {version, {Retagged(images.storage, version), Retagged(images.writer, version), ""}};
+  const std::string tag = version == kSecondRelease ? version + ".0" : version;
+  return {version, {Retagged(images.storage, tag), Retagged(images.writer, tag), ""}};
 }
 
 // Returns the release of a cluster whose identity names none.
@@ -193,9 +195,9 @@ void StopOtherRelease(Run& run) {
 
 specs::Revision FirstRevision(const Run& run) {
   const std::string& asked = run.cluster.version;
-  // Manifests of release 0.1 could only say "0.1", and meant the operator's own images.
-  const bool own =
-      asked.empty() || (asked == kFirstRelease && run.context.releases.count(asked) == 0);
+  // In a manifest that was written for an earlier operator, its release meant its own images.
+  const bool earlier = asked == kFirstRelease || asked == kSecondRelease;
+  const bool own = asked.empty() || (earlier && run.context.releases.count(asked) == 0);
   return Published(run.context, own ? specs::kOwnVersion : asked);
 }
 
