@@ -140,11 +140,6 @@ sql::SqlResult<BoundCopyStmt> BindCopyStmt(const parser::CopyStmt& copy,
         out.options.keep_carriage_returns =
             options.catalog->database().oid == catalog::kDefaultDatabaseOid;
         BindCopyInsert(binder, copy, &out);
-        // COPY cannot start again, so it waits for the tables that it references before it reads.
-        for (const catalog::ConstraintDescriptor& constraint : table->constraints) {
-          if (const catalog::TablePtr parent = options.catalog->FindTable(constraint.ref_table))
-            binder.NoteLock(parent, wire::LockKind::kRowShare);
-        }
       } else {
         binder.BindStatement(*SelectForCopy(name, out.options.columns));
       }

@@ -181,6 +181,17 @@ void DisableActions(const std::vector<TableId>& restored, size_t position, Forei
   rule->constraint = &key;
 }
 
+// Each writer assigns OIDs from a range of its own, so a later key may have a lower one. Among the
+// keys of one table their positions tell which came first, and a stable sort keeps that order.
+catalog::Oid CreationOrder(const ForeignKeyRule& rule) {
+  catalog::Oid highest = 0;
+  for (const catalog::ConstraintDescriptor& each : rule.child->constraints) {
+    if (each.type == catalog::ConstraintType::kForeignKey) highest = std::max(highest, each.oid);
+    if (&each == rule.constraint) break;
+  }
+  return highest;
+}
+
 // In the order of their creation, in which PostgreSQL fires their triggers.
 std::vector<ForeignKeyRule> BindInbound(Binder& binder, const catalog::TablePtr& table) {
   std::vector<ForeignKeyRule> out;
@@ -197,9 +208,7 @@ std::vector<ForeignKeyRule> BindInbound(Binder& binder, const catalog::TablePtr&
     }
     BindActionValues(binder, &out.back());
   }
-  std::sort(out.begin(), out.end(), [](const ForeignKeyRule& a, const ForeignKeyRule& b) {
-    return a.constraint->oid < b.constraint->oid;
-  });
+  std::ranges::stable_sort(out, {}, CreationOrder);
   return out;
 }
 

@@ -21,6 +21,7 @@
 #include <algorithm>
 #include <set>
 
+#include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/txn/local_tables.h"
 
 namespace borealis::catalog {
@@ -76,8 +77,10 @@ Status Ddl::LockToWrite(const T& object, AccessKind access) {
     RETURN_IF_ERROR(locks_.LockRelation(object.id, LockKind::kShareUpdateExclusive));
     if (!excludes_pins || locks_.Holds(object.id, LockKind::kAccessExclusive)) return Status::Ok();
   }
-  return locks_.LockRow(KindOf<T>::Key(object), excludes_pins ? LockKind::kAccessExclusive
-                                                              : LockKind::kShareUpdateExclusive);
+  const Bytes key = KindOf<T>::Key(object);
+  RETURN_IF_ERROR(locks_.LockRow(
+      key, excludes_pins ? LockKind::kAccessExclusive : LockKind::kShareUpdateExclusive));
+  return txn_->waits() ? RequireUnchangedSinceSnapshot(txn_, key) : Status::Ok();
 }
 
 Status Ddl::LockToChange(AllKinds::ConstPointer object) {

@@ -10,8 +10,8 @@
 namespace borealis::catalog {
 namespace {
 
-// Passes the values of at most `limit` entries to `visit`, until that returns false. The lock on
-// the group protects what is read, so a serializable transaction needs no READ.
+// Passes the key and values of at most `limit` entries to `visit`, until that returns false. The
+// lock on the group protects what is read, so a serializable transaction needs no READ.
 template <typename Visit>
 sql::SqlStatus VisitExclusionEntries(txn::Txn* txn, sql::EvalContext* eval, txn::ScanSpec spec,
                                      size_t limit, const Visit& visit) {
@@ -25,7 +25,7 @@ sql::SqlStatus VisitExclusionEntries(txn::Txn* txn, sql::EvalContext* eval, txn:
       for (ByteReader in(entry.value); in.left() > 0;) {
         SQL_RETURN_IF_BASE_ERROR(sql::DecodeDatum(&in, &values.emplace_back()));
       }
-      SQL_ASSIGN_OR_RETURN(const bool go_on, visit(std::move(values)));
+      SQL_ASSIGN_OR_RETURN(const bool go_on, visit(entry.key, std::move(values)));
       if (!go_on || --limit == 0) return {};
     }
     if (!page.more) return {};
@@ -106,19 +106,28 @@ sql::SqlResult<bool> ExclusionIndex::Conflict(sql::EvalContext* eval, const sql:
 sql::SqlResult<std::optional<sql::Row>> ExclusionIndex::FindRival(txn::Txn* txn,
                                                                   sql::EvalContext* eval,
                                                                   const sql::Row& values,
-                                                                  bool stored) {
+                                                                  bool stored,
+                                                                  std::vector<Bytes>* row_keys) {
   std::optional<sql::Row> rival;
   bool own_is_missing = stored;
-  const auto visit = [&](sql::Row other) -> sql::SqlResult<bool> {
+  const auto visit = [&](ByteView entry, sql::Row other) -> sql::SqlResult<bool> {
     if (other.size() != values.size()) return sql::InternalError("a damaged exclusion entry");
     const auto same = [&](size_t i) {
       return sql::NotDistinct(key_.columns()[i].type, values[i], other[i]);
     };
+    const auto note_row = [&] {
+      if (row_keys == nullptr) return;
+      row_keys->emplace_back(codec_.primary().prefix()) += entry.substr(Position(other).size());
+    };
     if (own_is_missing && std::ranges::all_of(others_, same)) {
       own_is_missing = false;
+      note_row();
     } else if (!rival) {
       SQL_ASSIGN_OR_RETURN(const bool conflict, Conflict(eval, values, other));
-      if (conflict) rival = std::move(other);
+      if (conflict) {
+        note_row();
+        rival = std::move(other);
+      }
     }
     return !rival || own_is_missing;
   };

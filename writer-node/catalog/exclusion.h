@@ -38,9 +38,11 @@ class ExclusionIndex {
   Bytes GroupKey(const sql::Row& values) const;
 
   // Returns the values of a row that conflicts with `values`. With `stored`, a row of these values
-  // was written and is not its own rival; if it is gone again, there is no conflict.
+  // was written and is not its own rival; if it is gone again, there is no conflict. `row_keys`
+  // gets the rival's key, and that of the row which was taken for the stored one.
   sql::SqlResult<std::optional<sql::Row>> FindRival(txn::Txn* txn, sql::EvalContext* eval,
-                                                    const sql::Row& values, bool stored);
+                                                    const sql::Row& values, bool stored,
+                                                    std::vector<Bytes>* row_keys = nullptr);
   // Returns "Key (...)=(...) conflicts with <which>key (...)=(...)."
   std::string DescribeConflict(const sql::Row& values, const sql::Row& rival,
                                std::string_view which, const sql::EvalContext& eval) const;

@@ -1,5 +1,7 @@
 #include "writer-node/catalog/lock_for_change.h"
 
+#include "writer-node/catalog/encoding.h"
+
 namespace borealis::catalog {
 
 Status LockForChange(Catalog* catalog, txn::Txn* txn, TableId relation, wire::LockKind mode,
@@ -15,9 +17,21 @@ Status LockForChange(Catalog* catalog, txn::Txn* txn, TableId relation, wire::Lo
   }
   if (!committed) return Status::Ok();
   RETURN_IF_ERROR(txn->LockTable(relation, mode, txn::WaitPolicy::kWait, rows));
-  if (!txn->AdvanceSnapshot()) return Status::Ok();
+  if (!txn->AdvanceSnapshot()) {
+    if (mode < wire::LockKind::kShareUpdateExclusive) return Status::Ok();
+    RETURN_IF_ERROR(RequireUnchangedSinceSnapshot(txn, TableKey(relation)));
+    return RequireUnchangedSinceSnapshot(txn, SequenceKey(relation));
+  }
   ASSIGN_OR_RETURN(const SnapshotPtr now, catalog->At(txn->snapshot()));
   return now == before ? Status::Ok() : txn->StaleStatement();
+}
+
+Status RequireUnchangedSinceSnapshot(txn::Txn* txn, ByteView key) {
+  if (!txn->has_snapshot() || txn->TableLockVersion() <= txn->snapshot()) return Status::Ok();
+  ASSIGN_OR_RETURN(const auto before, txn->GetAt(txn->snapshot(), key));
+  ASSIGN_OR_RETURN(const auto now, txn->GetAt(txn->TableLockVersion(), key));
+  if (before == now) return Status::Ok();
+  return {Code::kConflict, "The definition has changed since the transaction's snapshot."};
 }
 
 bool CatalogChangedDuringLock(const txn::Txn& txn) {

@@ -14,4 +14,8 @@ Status LockForChange(Catalog* catalog, txn::Txn* txn, TableId relation, wire::Lo
 // lock held, so a statement that keeps running again comes to an end.
 bool CatalogChangedDuringLock(const txn::Txn& txn);
 
+// Fails with kConflict if a descriptor's row has changed between a snapshot that cannot move and
+// the lock on it. A change that seems to change nothing would otherwise be lost without an error.
+Status RequireUnchangedSinceSnapshot(txn::Txn* txn, ByteView key);
+
 }  // namespace borealis::catalog

@@ -220,6 +220,11 @@ SqlStatus AlterChildren(Context& c, const TableDescriptor& before, const AlterCo
   if (action == kAlterConstraint) return PassOnForeignKeys(c, before.id);
   if (command.only) return {};
   if (action == kTriggerState) return SetTriggerStateBelow(c, before, command);
+  if (action == kAddColumn && before.FindColumn(command.column.name) != nullptr) return {};
+  if (action == kAddConstraint && command.constraint.kind == parser::ConstraintKind::kUnique) {
+    const ScopedLockMode as_create_index(c, LockKind::kShareRowExclusive);
+    return before.is_partitioned() ? PassOnToChildren(c, before) : SqlStatus();
+  }
   if (action == kAddColumn || action == kAddConstraint || action == kValidateConstraint) {
     return PassOnToChildren(c, before);
   }

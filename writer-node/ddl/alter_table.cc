@@ -16,7 +16,6 @@
 #include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/tables.h"
-#include "writer-node/executor/deferred.h"
 
 namespace borealis::ddl {
 namespace {
@@ -29,7 +28,7 @@ SqlStatus DropPart(Context& c, TableDescriptor* table, const Object& part,
                    const AlterCommand& command) {
   SQL_ASSIGN_OR_RETURN(std::vector<Object> parts, InheritedPartsToDrop(c, *table, command));
   for (const TablePtr& below : catalog::DescendantsOf(c.catalog(), *table)) {
-    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *below, "ALTER TABLE"));
+    SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(*below, "ALTER TABLE"));
   }
   parts.insert(parts.begin(), part);
   SQL_RETURN_IF_ERROR(DropObjects(c, parts, command.cascade));
@@ -53,7 +52,7 @@ SqlStatus DropConstraint(Context& c, TableDescriptor* table, const AlterCommand&
   const auto found = RequireConstraint(table, command.name);
   if (!found.ok()) return SkipOrFail(c, found.status(), command.if_exists);
   if (const TablePtr parent = c.catalog().FindTable((*found)->ref_table)) {
-    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *parent, "ALTER TABLE"));
+    SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(*parent, "ALTER TABLE"));
   }
   return DropPart(c, table, {Object::Kind::kConstraint, table->oid, (*found)->oid}, command);
 }
@@ -346,7 +345,7 @@ SqlStatus RunRetypes(Context& c, const std::vector<TablePtr>& originals,
         CheckAlterKeepsFamily(c, *c.catalog().FindTable(originals[0]->id), *command));
   }
   for (const TablePtr& each : originals) {
-    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *each, "ALTER TABLE"));
+    SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(*each, "ALTER TABLE"));
   }
   return AlterColumnTypes(c, originals, commands);
 }
@@ -355,7 +354,7 @@ SqlStatus RunCommands(Context& c, const Relation& relation,
                       const parser::AlterTableStmt& statement) {
   SQL_RETURN_IF_ERROR(CheckAlterKind(relation, statement.object));
   if (relation.table != nullptr) {
-    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *relation.table, "ALTER TABLE"));
+    SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(*relation.table, "ALTER TABLE"));
   }
   std::vector<const AlterCommand*> commands;
   commands.reserve(statement.commands.size());

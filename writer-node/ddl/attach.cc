@@ -15,12 +15,12 @@
 #include "writer-node/catalog/partition_text.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/ddl/drop.h"
+#include "writer-node/ddl/foreign_keys.h"
 #include "writer-node/ddl/indexes.h"
 #include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/steps.h"
-#include "writer-node/executor/deferred.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::ddl {
@@ -29,6 +29,12 @@ namespace {
 SqlStatus RequirePartitioned(const TableDescriptor& table) {
   if (table.is_partitioned()) return {};
   return {"42P17", "table " + Quoted(table.name) + " is not partitioned"};
+}
+
+SqlStatus RequireNoDefaultPartition(const Context& c, const TableDescriptor& table) {
+  SQL_RETURN_IF_ERROR(RequirePartitioned(table));
+  if (c.catalog().PartitionsOf(table)->default_partition() == nullptr) return {};
+  return {"55000", "cannot detach partitions concurrently when a default partition exists"};
 }
 
 SqlStatus CheckCanAttach(Context& c, const TableDescriptor& parent, const TableDescriptor& table) {
@@ -70,7 +76,7 @@ SqlStatus AttachTable(Context& c, const TableDescriptor& parent, TableId id,
                       catalog::PartitionBound bound) {
   const ScopedLockMode mode(c, wire::LockKind::kAccessExclusive);
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(id));
-  SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), table, "ALTER TABLE"));
+  SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(table, "ALTER TABLE"));
   SQL_RETURN_IF_ERROR(CheckCanAttach(c, parent, table));
   const TableDescriptor before = table;
   table.parents = {parent.id};
@@ -126,6 +132,31 @@ SqlStatus CheckNotReferenced(Context& c, const TableDescriptor& partition) {
   return {};
 }
 
+// Returns the foreign keys that a partition has from its parent.
+std::vector<ConstraintDescriptor> InheritedForeignKeys(const TableDescriptor& partition) {
+  std::vector<ConstraintDescriptor> keys = partition.constraints;
+  std::erase_if(keys, [](const ConstraintDescriptor& key) {
+    return key.type != ConstraintType::kForeignKey || key.parent == 0;
+  });
+  return keys;
+}
+
+// To the referenced tables, each key that becomes the partition's own is a new one: a delete that
+// still checks only the parent's would leave orphans. So none may be under way, nor commit later.
+SqlStatus TouchReferencedTables(Context& c, const TableDescriptor& partition) {
+  const ScopedLockMode mode(c, LockKind::kShareRowExclusive);
+  for (const ConstraintDescriptor& key : InheritedForeignKeys(partition)) {
+    SQL_RETURN_IF_ERROR(LockReferenced(c, key, c.lock_mode()));
+    const TablePtr referenced = c.catalog().FindTable(key.ref_table);
+    SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(*referenced, "ALTER TABLE"));
+    SQL_RETURN_IF_ERROR(TouchPartitions(c, referenced->id));
+    if (referenced->id == partition.parents[0]) continue;  // The caller stores that one.
+    SQL_ASSIGN_OR_RETURN(TableDescriptor touched, c.Edit(referenced->id));
+    SQL_RETURN_IF_ERROR(c.Put(&touched));
+  }
+  return {};
+}
+
 // Adds the check constraint that lets PostgreSQL attach the table again without a scan.
 SqlStatus AddBoundAsCheck(Context& c, const std::string& condition, TableDescriptor* table) {
   parser::ConstraintDef definition;
@@ -137,8 +168,9 @@ SqlStatus AddBoundAsCheck(Context& c, const std::string& condition, TableDescrip
 SqlStatus DetachTable(Context& c, const TableDescriptor& parent, TableId id, bool keeps_bound) {
   SQL_RETURN_IF_ERROR(TouchPartitions(c, id));
   SQL_RETURN_IF_ERROR(CheckNotReferenced(c, *c.catalog().FindTable(id)));
+  SQL_RETURN_IF_ERROR(TouchReferencedTables(c, *c.catalog().FindTable(id)));
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(id));
-  SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), table, "ALTER TABLE"));
+  SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(table, "ALTER TABLE"));
   const std::string condition = keeps_bound && table.bound->modulus == 0
                                     ? catalog::PartitionConstraintSql(c.catalog(), table)
                                     : "";
@@ -186,6 +218,13 @@ SqlStatus ValidatePartitionedIndex(Context& c, Oid oid) {
 
 }  // namespace
 
+SqlStatus LockReferencingTables(Context& c, const TableDescriptor& partition) {
+  for (const TablePtr& table : TablesThatReferenceRowsOf(c, partition)) {
+    SQL_RETURN_IF_ERROR(c.Lock(*table, LockKind::kShareRowExclusive));
+  }
+  return {};
+}
+
 SqlStatus AttachPartition(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
   SQL_RETURN_IF_ERROR(RequirePartitioned(*table));
   SQL_RETURN_IF_ERROR(LockDefaultPartition(c, *table));
@@ -203,17 +242,16 @@ SqlStatus AttachPartition(Context& c, TableDescriptor* table, const parser::Alte
     c.set_lock_mode(wire::LockKind::kShareRowExclusive);
     SQL_RETURN_IF_ERROR(PassOnForeignKeys(c, table->id));
   }
+  SQL_RETURN_IF_ERROR(LockReferencingTables(c, *c.catalog().FindTable(partition->id)));
   SQL_ASSIGN_OR_RETURN(*table, c.Edit(table->id));
   return {};
 }
 
 SqlStatus DetachPartition(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
   SQL_RETURN_IF_ERROR(RequirePartitioned(*table));
-  if (!command.concurrently) SQL_RETURN_IF_ERROR(LockDefaultPartition(c, *table));
+  SQL_RETURN_IF_ERROR(command.concurrently ? RequireNoDefaultPartition(c, *table)
+                                           : LockDefaultPartition(c, *table));
   SQL_ASSIGN_OR_RETURN(const TablePtr partition, LockOwnPartition(c, *table, command.other));
-  if (command.concurrently && c.catalog().PartitionsOf(*table)->default_partition() != nullptr) {
-    return {"55000", "cannot detach partitions concurrently when a default partition exists"};
-  }
   SQL_RETURN_IF_ERROR(DetachTable(c, *table, partition->id, command.concurrently));
   std::erase(table->children, partition->id);
   return {};
@@ -225,13 +263,15 @@ SqlStatus DetachConcurrently(Context& c, const parser::AlterTableStmt& statement
   SQL_ASSIGN_OR_RETURN(const Relation parent, c.OpenRelation(statement.table, statement.if_exists));
   if (!parent) return {};
   if (!c.txn()->waits() || parent.kind() != ObjectKind::kTable) return detach(c, parent);
+  SQL_RETURN_IF_ERROR(RequireNoDefaultPartition(c, *parent.table));
   SQL_ASSIGN_OR_RETURN(const TablePtr partition,
                        LockOwnPartition(c, *parent.table, statement.commands[0].other));
   std::vector<TablePtr> leaving = catalog::DescendantsOf(c.catalog(), *partition);
   leaving.insert(leaving.begin(), partition);
   for (const TablePtr& table : leaving) SQL_RETURN_IF_ERROR(c.Lock(*table));
-  for (const TablePtr& table : TablesThatReferenceRowsOf(c, *partition)) {
-    SQL_RETURN_IF_ERROR(c.Lock(*table, LockKind::kShareRowExclusive));
+  SQL_RETURN_IF_ERROR(LockReferencingTables(c, *partition));
+  for (const ConstraintDescriptor& key : InheritedForeignKeys(*partition)) {
+    SQL_RETURN_IF_ERROR(LockReferenced(c, key, LockKind::kShareRowExclusive));
   }
   SQL_RETURN_IF_ERROR(RunStepUnderLocks(c, c.lock_mode(), [&](Context& step) -> SqlStatus {
     // The rows satisfy the bounds, and the locks on the referencing tables are certified.

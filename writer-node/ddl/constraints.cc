@@ -207,7 +207,11 @@ SqlStatus AddKeyConstraint(Context& c, TableDescriptor* table, IndexDescriptor i
                                  index.primary  ? "pkey"
                                  : index.unique ? "key"
                                                 : "excl");
-  if (table->FindIndex(index.name) != nullptr) {
+  // The catalog may still show an index of this table that the statement has removed.
+  const auto same_name = c.catalog().FindIndex(table->schema, index.name);
+  if (table->FindIndex(index.name) != nullptr ||
+      (!is_new && c.catalog().RelationExists(table->schema, index.name) &&
+       (!same_name || same_name->table->id != table->id))) {
     return {"42P07", "relation " + Quoted(index.name) + " already exists"};
   }
   SQL_RETURN_IF_ERROR(CheckConstraintNameIsFree(*table, index.name));

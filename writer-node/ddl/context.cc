@@ -4,6 +4,7 @@
 
 #include "common/sql/io.h"
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/executor/deferred.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/parser/parser.h"
 
@@ -107,6 +108,11 @@ SqlStatus Context::Translate(const Status& status) {
   }
   if (status.code() == Code::kAlreadyExists) return sql::FromStatus(status);
   return executor::FromTxn(status, *txn(), &catalog());
+}
+
+SqlStatus Context::RequireNoPendingChecks(const TableDescriptor& table, std::string_view command) {
+  return executor::CheckNoPendingChecks({txn(), host_.catalog(), options_.catalog, eval_.session},
+                                        table, command);
 }
 
 SqlResult<std::vector<std::string>> Context::SchemasFor(const parser::RelationName& name,

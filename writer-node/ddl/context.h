@@ -109,6 +109,9 @@ class Context {
     return Refresh();
   }
 
+  // 55006 if changes of the table, which must be locked, still await a deferred check.
+  SqlStatus RequireNoPendingChecks(const TableDescriptor& table, std::string_view command);
+
   // Returns the schemas in which to look for a name. 3F000 for a schema that does not exist, unless
   // `missing_ok`.
   SqlResult<std::vector<std::string>> SchemasFor(const parser::RelationName& name,

@@ -171,7 +171,8 @@ SqlStatus StoreChild(Context& c, const parser::CreateTableStmt& statement,
     const ScopedLockMode mode(c, LockKind::kAccessExclusive);
     SQL_RETURN_IF_ERROR(ValidateBounds(c, table->id, /*is_new=*/true));
   }
-  return PassOnForeignKeys(c, parents[0]->id, table->id);
+  SQL_RETURN_IF_ERROR(PassOnForeignKeys(c, parents[0]->id, table->id));
+  return LockReferencingTables(c, *table);
 }
 
 }  // namespace borealis::ddl

@@ -155,6 +155,7 @@ class DomainEditor {
           return {"0A000", "cannot alter type " + Quoted(domain_.name) + " because column " +
                                Quoted(table->name + "." + table->columns[i].name) + " uses it"};
         }
+        if (scan) SQL_RETURN_IF_ERROR(c_.RequireUserTable(*table));
         SQL_ASSIGN_OR_RETURN(TableDescriptor touched, c_.Edit(id));
         SQL_RETURN_IF_ERROR(c_.Put(&touched));
         if (scan) SQL_RETURN_IF_ERROR(ValidateColumn(*table, i, condition.get()));

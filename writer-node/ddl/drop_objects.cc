@@ -12,7 +12,6 @@
 #include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/publications.h"
 #include "writer-node/ddl/rows.h"
-#include "writer-node/executor/deferred.h"
 
 namespace borealis::ddl {
 namespace {
@@ -188,7 +187,7 @@ SqlStatus RemoveWhole(Context& c, const Object& object) {
     return c.Put(&domain);
   }
   if (const TablePtr table = catalog.FindTableByOid(object.oid)) {
-    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *table, "DROP TABLE"));
+    SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(*table, "DROP TABLE"));
   }
   return catalog::KindsInDatabase::WithObject<SqlStatus>(
       catalog, object.oid,

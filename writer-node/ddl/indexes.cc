@@ -15,7 +15,6 @@
 #include "writer-node/ddl/options.h"
 #include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/rows.h"
-#include "writer-node/executor/deferred.h"
 
 namespace borealis::ddl {
 namespace {
@@ -103,7 +102,7 @@ SqlResult<IndexColumn> MakeKey(Context& c, const TableDescriptor& table,
 SqlStatus RebuildIndexes(Context& c, TableId id, IndexId only, bool concurrently) {
   if (concurrently) return ReindexConcurrently(c, id, only);
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(id));
-  SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), table, "REINDEX INDEX"));
+  SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(table, only ? "REINDEX INDEX" : "REINDEX TABLE"));
   // The primary index is the rows themselves: there is nothing to rebuild it from.
   for (IndexDescriptor& index : table.secondary) {
     if (only && index.id != only) continue;
@@ -301,7 +300,7 @@ SqlStatus CreateIndex(Context& c, const parser::CreateIndexStmt& statement) {
   TableDescriptor table = *found;
   SQL_ASSIGN_OR_RETURN(std::optional<IndexDescriptor> index, DefineIndex(c, table, statement));
   if (!index) return {};
-  SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), table, "CREATE INDEX"));
+  SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(table, "CREATE INDEX"));
   index->id = NextIndexId(&table);
   table.secondary.push_back(*std::move(index));
   SQL_RETURN_IF_ERROR(CheckPartitionedTable(table));

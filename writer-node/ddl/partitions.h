@@ -39,4 +39,7 @@ using AlterRelationFunction = std::function<SqlStatus(Context&, const Relation&)
 SqlStatus DetachConcurrently(Context& c, const parser::AlterTableStmt& statement,
                              const AlterRelationFunction& detach);
 
+// Waits for the writers of the tables whose foreign keys lead to a partition through its parents.
+SqlStatus LockReferencingTables(Context& c, const TableDescriptor& partition);
+
 }  // namespace borealis::ddl

@@ -11,7 +11,6 @@
 #include "writer-node/ddl/inheritance.h"
 #include "writer-node/ddl/partitions.h"
 #include "writer-node/ddl/rows.h"
-#include "writer-node/executor/deferred.h"
 
 namespace borealis::ddl {
 namespace {
@@ -204,7 +203,7 @@ SqlStatus PassOnToChildren(Context& c, const TableDescriptor& before) {
       if (parent->is_partitioned()) SQL_RETURN_IF_ERROR(heir.TakeIndexesAndTriggers());
       if (child == *old) continue;
       SQL_RETURN_IF_ERROR(c.RequireUserTable(child));
-      SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), child, "ALTER TABLE"));
+      SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(child, "ALTER TABLE"));
       SQL_RETURN_IF_ERROR(c.Put(&child));
       if (!child.children.empty()) changed.push_back(*old);
     }

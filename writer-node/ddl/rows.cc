@@ -278,10 +278,13 @@ SqlStatus RenumberIndexes(Context& c, TableDescriptor* table, IndexId only) {
 SqlStatus MoveIndexes(Context& c, TableDescriptor* table, const std::map<IndexId, IndexId>& moved) {
   for (const auto& [from, to] : moved) MutableIndex(table, from)->id = to;
   FollowIndexes(moved, table->id, table);
+  // A child's writer uses the index only once it holds ROW SHARE on this table, and looks at the
+  // definitions again then. So ACCESS EXCLUSIVE here keeps it out; a weaker lock does not.
+  const ScopedLockMode mode(c, c.lock_mode() == LockKind::kAccessExclusive && c.txn()->waits()
+                                   ? LockKind::kShareUpdateExclusive
+                                   : LockKind::kShareRowExclusive);
   for (const catalog::InboundForeignKey& inbound : c.catalog().ForeignKeysTo(table->id)) {
     if (inbound.child->id == table->id) continue;
-    // Only the child's writers use its foreign keys.
-    const ScopedLockMode mode(c, LockKind::kShareRowExclusive);
     TableDescriptor child = *c.catalog().FindTable(inbound.child->id);
     if (FollowIndexes(moved, table->id, &child)) SQL_RETURN_IF_ERROR(c.Put(&child));
   }

@@ -1,10 +1,12 @@
 // Creates, changes and drops triggers. They are part of their table's descriptor, so a transaction
 // that has changed rows without firing a new trigger cannot commit after it.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/routines.h"
+#include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/constraints.h"
@@ -134,6 +136,24 @@ SqlStatus StoreWithPartitions(Context& c, TableDescriptor* table) {
   return table->is_partitioned() ? PassOnToChildren(c, *before) : SqlStatus();
 }
 
+// Removes the triggers of that name that partitions have of their own, so that copies replace them.
+SqlStatus RemoveFromPartitions(Context& c, const TableDescriptor& table, const std::string& name) {
+  std::set<Oid> removed;  // a parent comes before its partitions
+  for (const TablePtr& each : catalog::DescendantsOf(c.catalog(), table)) {
+    const auto own = std::ranges::find(each->triggers, name, &TriggerDescriptor::name);
+    if (own == each->triggers.end() || own->constraint != 0 ||
+        (own->parent != 0 && !removed.contains(own->parent))) {
+      continue;
+    }
+    SQL_RETURN_IF_ERROR(c.access().RequireOnTable(*each, catalog::kTriggerPrivilege));
+    removed.insert(own->oid);
+    TableDescriptor partition = *each;
+    partition.triggers.erase(partition.triggers.begin() + (own - each->triggers.begin()));
+    SQL_RETURN_IF_ERROR(c.Put(&partition));
+  }
+  return {};
+}
+
 // Drops or renames one of the table's triggers or policies.
 template <typename Part>
 SqlStatus AlterPart(Context& c, const parser::AlterTablePartStmt& statement, TableDescriptor* table,
@@ -191,6 +211,9 @@ SqlStatus CreateTrigger(Context& c, const parser::CreateTriggerStmt& statement) 
     trigger.oid = old->oid;
     trigger.comment = old->comment;
     table.triggers.erase(old);
+  }
+  if (statement.replace && table.is_partitioned() && (trigger.type & kTriggerForEachRow) != 0) {
+    SQL_RETURN_IF_ERROR(RemoveFromPartitions(c, table, trigger.name));
   }
   if (statement.constraint) {
     SQL_RETURN_IF_ERROR(CheckConstraintNameIsFree(table, trigger.name));

@@ -7,7 +7,6 @@
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/sequences.h"
 #include "writer-node/ddl/tables.h"
-#include "writer-node/executor/deferred.h"
 
 namespace borealis::ddl {
 namespace {
@@ -26,7 +25,7 @@ SqlStatus AddToTruncate(Context& c, const TablePtr& table, bool with_children,
   for (const TablePtr& each : all) {
     if (!c.RequireUserTable(*each).ok()) continue;  // a temporary child of another session
     SQL_RETURN_IF_ERROR(c.Lock(*each));
-    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(c.txn(), *each, "TRUNCATE"));
+    SQL_RETURN_IF_ERROR(c.RequireNoPendingChecks(*each, "TRUNCATE"));
     if (std::ranges::find(*tables, each) == tables->end()) tables->push_back(each);
   }
   return {};

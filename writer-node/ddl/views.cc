@@ -1,6 +1,8 @@
 #include "writer-node/ddl/views.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "common/sql/collation.h"
 #include "writer-node/binder/bind_ddl.h"
@@ -83,6 +85,37 @@ SqlStatus CheckReplacement(const TableDescriptor& old, const std::vector<QueryCo
   return {};
 }
 
+void AddRelationsBehind(const catalog::CatalogSnapshot& catalog, Oid oid, std::set<Oid>* behind) {
+  const TablePtr view = catalog.FindTableByOid(oid);
+  if (view == nullptr || !view->is_view()) return;
+  for (const catalog::ViewRelation& read : view->view.relations) {
+    if (behind->insert(read.oid).second) AddRelationsBehind(catalog, read.oid, behind);
+  }
+}
+
+// Locks no relation that the query reaches only through other views. Their locks keep their columns
+// as they are, and nothing else of them is stored.
+SqlResult<binder::BoundView> BindAndLockNamed(const parser::CreateViewStmt& statement,
+                                              binder::BindOptions options) {
+  binder::RelationLocks locks;
+  const binder::LockRelations lock =
+      std::exchange(options.lock_relations, [&locks](const binder::RelationLocks& used) {
+        locks = used;
+        return SqlStatus();
+      });
+  SqlResult<binder::BoundView> bound =
+      binder::BindViewDefinition(*statement.query, statement.name.location, options);
+  if (bound.ok()) {
+    std::set<Oid> behind;
+    const std::vector<catalog::ViewRelation>& named = bound->definition.relations;
+    for (const auto& each : named) AddRelationsBehind(*options.catalog, each.oid, &behind);
+    for (const auto& each : named) behind.erase(each.oid);
+    std::erase_if(locks, [&](const auto& each) { return behind.contains(each.relation->oid); });
+  }
+  if (lock != nullptr) SQL_RETURN_IF_ERROR(lock(locks));
+  return bound;
+}
+
 // Fills a table whose indexes are new, and returns the number of rows.
 SqlResult<uint64_t> LoadQuery(Context& c, const TableDescriptor& table,
                               const parser::Statement& query, std::string_view text) {
@@ -125,8 +158,7 @@ SqlStatus CreateView(Context& c, const parser::CreateViewStmt& statement) {
     options.text =
         TextBeforeCreate(options.text, static_cast<size_t>(statement.next_element_location));
   }
-  SQL_ASSIGN_OR_RETURN(binder::BoundView bound,
-                       binder::BindViewDefinition(*statement.query, name.location, options));
+  SQL_ASSIGN_OR_RETURN(binder::BoundView bound, BindAndLockNamed(statement, std::move(options)));
   const std::vector<QueryColumn> columns = ColumnsOfView(bound);
   if (statement.columns.size() > columns.size()) {
     return {"42601", "CREATE VIEW specifies more column names than columns"};
@@ -216,7 +248,18 @@ SqlStatus RefreshView(Context& c, const parser::RefreshViewStmt& statement) {
   const std::string text = catalog::ViewQueryText(view.view.sql, c.catalog());
   const auto parsed = parser::Parse(text);
   if (!parsed.ok()) return c.At(-1, parsed.status());
-  return c.At(-1, LoadQuery(c, view, *(*parsed)[0].statement, text).status());
+  // The text names objects as this catalog does, but the query would be planned again for a newer
+  // one. So its tables are locked first, and the statement starts over if a name has passed on.
+  const parser::Statement& query = *(*parsed)[0].statement;
+  const auto is_about_names = [](const SqlStatus& s) { return s.sqlstate().starts_with("42"); };
+  const SqlStatus locked = c.At(-1, c.host().DescribeQuery(query, text).status());
+  if (!locked.ok() && !is_about_names(locked)) return locked;  // The owner's names decide.
+  const SqlStatus loaded = c.At(-1, LoadQuery(c, view, query, text).status());
+  if (!loaded.ok() && !is_about_names(loaded)) return loaded;
+  SQL_RETURN_IF_ERROR(c.Refresh());
+  return catalog::ViewQueryText(view.view.sql, c.catalog()) == text
+             ? loaded
+             : c.Translate(c.txn()->StaleStatement());
 }
 
 }  // namespace borealis::ddl

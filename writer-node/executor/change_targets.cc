@@ -91,7 +91,7 @@ SqlResult<size_t> ChangeTargets::Route(const Row& row) {
   }
 }
 
-SqlResult<PlacedChange> ChangeTargets::PlaceNew(Row row) {
+SqlResult<PlacedChange> ChangeTargets::PlaceNew(Row&& row) {
   if (!rules_.table->is_partitioned()) return PlacedChange{nullptr, &named_, {{}, std::move(row)}};
   SQL_ASSIGN_OR_RETURN(const size_t member, Route(row));
   SQL_ASSIGN_OR_RETURN(ChangeTarget* const target, Open(member));
@@ -177,8 +177,11 @@ SqlResult<bool> ChangeTargets::BeforeRow(PlacedChange* change, bool may_move) {
         .WithDetail(
             "The result tuple would appear in a different partition than the original tuple.");
   }
-  SQL_RETURN_IF_ERROR(member.status());
-  return Move(*member, change);
+  if (member.ok()) return Move(*member, change);
+  // The row leaves its partition first, so the error stands only if it is still there.
+  const Bytes key = change->from->writer.codec().PrimaryKey(change->rows.before.data());
+  SQL_RETURN_IF_ERROR(state_->TxnError(state_->txn().Lock(key, txn::AccessKind::kUpdate).status()));
+  return member.status();
 }
 
 SqlStatus ChangeTargets::Complete(PlacedChange* change) {

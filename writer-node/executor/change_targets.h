@@ -61,7 +61,8 @@ class ChangeTargets {
   // Returns the member of the family with that OID.
   SqlResult<ChangeTarget*> Find(catalog::Oid table);
   // Returns the insert of a row of the named table. 23514 if it has no partition for it.
-  SqlResult<PlacedChange> PlaceNew(Row row);
+  // After an error the row is as it was.
+  SqlResult<PlacedChange> PlaceNew(Row&& row);
 
   // Fires the BEFORE STATEMENT triggers of the named table. Those of the others never fire.
   SqlStatus Begin(uint32_t events);

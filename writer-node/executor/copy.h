@@ -1,6 +1,7 @@
 // COPY: text, CSV and PostgreSQL's binary format, in both directions.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "common/sql/io.h"
 #include "writer-node/binder/copy_options.h"
 #include "writer-node/executor/executor.h"
+#include "writer-node/executor/plan_source.h"
 
 namespace borealis::executor {
 
@@ -17,13 +19,18 @@ namespace borealis::executor {
 // "COPY t, line 3, column a: ...".
 class CopyIn {
  public:
+  // Returns the plan for the catalog at the transaction's present snapshot.
+  using Replan = std::function<sql::SqlResult<PlanSource::Choice>()>;
+
   // `plan` is that of binder::BindCopyStmt(). The caller has begun the statement, and the plan is
   // of the catalog at the snapshot that it took: a newer snapshot could lie behind a change of the
   // table (a new index, say) that the plan does not know of and that nothing would refuse.
+  // Without `replan`, a row for a partition that has changed since fails with 40001.
   static sql::SqlResult<std::unique_ptr<CopyIn>> Start(planner::PlanRef plan,
                                                        std::vector<sql::Type> field_types,
                                                        binder::CopyFileOptions options,
-                                                       const ExecContext& context);
+                                                       const ExecContext& context,
+                                                       Replan replan = nullptr);
   virtual ~CopyIn() = default;
   // After an error nothing more is accepted, and nothing of the COPY remains in the transaction.
   virtual sql::SqlStatus Data(ByteView bytes) = 0;

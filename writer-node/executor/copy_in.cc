@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <list>
 #include <utility>
 
 #include "writer-node/executor/before_images.h"
@@ -22,30 +23,47 @@ std::string QuotedForContext(std::string_view text) {
   return ": \"" + std::string(text.substr(0, size)) + (size < text.size() ? "...\"" : "\"");
 }
 
-class CopyInImpl final : public CopyIn {
- public:
-  CopyInImpl(planner::PlanRef plan, std::vector<sql::Type> types, binder::CopyFileOptions options,
-             const ExecContext& context)
-      : plan_(std::move(plan)),
-        insert_(static_cast<const planner::Insert&>(*MainDmlNode(*plan_))),
-        types_(std::move(types)),
-        options_(std::move(options)),
-        state_(*plan_, context),
-        inserter_(MakeRowInserter(&state_, insert_)),
-        parser_(options_, [this](const CopyFields& fields) { return AddRow(fields); }),
-        savepoint_(state_.txn().SetSavepoint()) {
-    io_.session = context.session;
-    if (io_.session != nullptr) io_.now_micros = io_.session->TransactionTimestamp();
+// Inserts the rows of a COPY that arrive while one plan stands.
+struct CopyPart {
+  CopyPart(PlanSource::Choice choice, bool resumes)
+      : plan(std::move(choice.plan)),
+        insert(static_cast<const planner::Insert&>(*MainDmlNode(*plan))),
+        state(*plan, choice.context),
+        inserter(MakeRowInserter(&state, insert)) {
+    state.resumes = resumes;
   }
 
   SqlStatus Begin() {
-    SQL_RETURN_IF_ERROR(state_.TxnError(catalog::Catalog::UseTable(&state_.txn(), *insert_.table)));
-    if (plan_->code.runs) {
-      state_.before_images = std::make_shared<BeforeImages>(&state_);
-      state_.before_images->StopWatching();
+    SQL_RETURN_IF_ERROR(state.TxnError(catalog::Catalog::UseTable(&state.txn(), *insert.table)));
+    if (plan->code.runs) {
+      state.before_images = std::make_shared<BeforeImages>(&state);
+      state.before_images->StopWatching();
     }
-    return EndOnError(inserter_->BeginInserts());
+    return inserter->BeginInserts();
   }
+
+  const planner::PlanRef plan;
+  const planner::Insert& insert;
+  ExecState state;
+  std::unique_ptr<RowInserter> inserter;
+};
+
+class CopyInImpl final : public CopyIn {
+ public:
+  CopyInImpl(PlanSource::Choice first, std::vector<sql::Type> types,
+             binder::CopyFileOptions options, Replan replan)
+      : types_(std::move(types)),
+        options_(std::move(options)),
+        replan_(std::move(replan)),
+        txn_(first.context.txn),
+        parser_(options_, [this](const CopyFields& fields) { return AddRow(fields); }),
+        savepoint_(txn_->SetSavepoint()) {
+    io_.session = first.context.session;
+    if (io_.session != nullptr) io_.now_micros = io_.session->TransactionTimestamp();
+    parts_.emplace_back(std::move(first), replan_ != nullptr);
+  }
+
+  SqlStatus Begin() { return EndOnError(part().Begin()); }
 
   SqlStatus Data(ByteView bytes) override {
     if (!failed_.ok()) return failed_;
@@ -56,9 +74,13 @@ class CopyInImpl final : public CopyIn {
     if (!failed_.ok()) return failed_;
     SQL_RETURN_IF_ERROR(EndOnError(FirstError(parser_.Finish())));
     SQL_RETURN_IF_ERROR(EndOnError(Flush()));
-    SQL_RETURN_IF_ERROR(EndOnError(inserter_->EndInserts()));
-    SQL_RETURN_IF_ERROR(EndOnError(StatementChanges::Of(&state_).Finish()));
-    return state_.rows_affected;
+    SQL_RETURN_IF_ERROR(EndOnError(part().inserter->EndInserts()));
+    uint64_t rows = 0;
+    for (CopyPart& each : parts_) {
+      SQL_RETURN_IF_ERROR(EndOnError(StatementChanges::Of(&each.state).Finish()));
+      rows += each.state.rows_affected;
+    }
+    return rows;
   }
 
  private:
@@ -69,10 +91,44 @@ class CopyInImpl final : public CopyIn {
     std::optional<std::pair<size_t, size_t>> text;
   };
 
+  CopyPart& part() { return parts_.back(); }
+
+  // A COPY cannot start over, since its data is gone. It need not: it holds the locks of the table
+  // and of the partitions that have got rows, so only others can have changed. The new part takes
+  // the trigger queue over, so statement triggers fire once, and AFTER triggers at the very end.
+  SqlStatus StartNextPart() {
+    SQL_ASSIGN_OR_RETURN(PlanSource::Choice choice, replan_());
+    CopyPart& last = part();
+    CopyPart& next = parts_.emplace_back(std::move(choice), /*resumes=*/true);
+    if (next.insert.table->id != last.insert.table->id) {
+      return {"40001",
+              "could not serialize access: the name of the table to copy into has passed "
+              "to another one"};
+    }
+    StatementChanges::Of(&next.state).triggers =
+        std::move(StatementChanges::Of(&last.state).triggers);
+    next.inserter->unplaced_row() = std::move(last.inserter->unplaced_row());
+    return next.Begin();
+  }
+
+  // Sets *failed_at to the position of the row that an error is about.
+  SqlStatus Insert(std::span<const Row> batch, size_t* failed_at) {
+    for (*failed_at = 0;;) {
+      SqlStatus status = part().inserter->InsertBatch(batch.subspan(*failed_at));
+      if (status.ok()) return status;
+      *failed_at += part().inserter->failed_at();
+      if (replan_ == nullptr || !part().state.plan_outdated || status.sqlstate() != "40001" ||
+          txn_->failure() != txn::FailureKind::kNone) {
+        return status;
+      }
+      SQL_RETURN_IF_ERROR(StartNextPart());
+    }
+  }
+
   // The first error ends the COPY, and its rows are undone.
   SqlStatus EndOnError(SqlStatus status) {
     if (status.ok()) return status;
-    if (state_.txn().active()) state_.txn().RollbackTo(savepoint_);
+    if (txn_->active()) txn_->RollbackTo(savepoint_);
     failed_ = status;
     return status;
   }
@@ -94,11 +150,11 @@ class CopyInImpl final : public CopyIn {
     if (line == 0) return;
     std::string& context = error->mutable_error().context;
     if (!context.empty()) context += '\n';
-    context += "COPY " + insert_.table->name + ", line " + std::to_string(line) + rest;
+    context += "COPY " + parts_.back().insert.table->name + ", line " + std::to_string(line) + rest;
   }
 
   SqlStatus AddRow(const CopyFields& fields) {
-    SQL_RETURN_IF_ERROR(state_.CheckCancel());
+    SQL_RETURN_IF_ERROR(part().state.CheckCancel());
     const bool binary = options_.format == binder::CopyFileFormat::kBinary;
     const sql::Encoding& encoding =
         options_.encoding == nullptr ? sql::Utf8Encoding() : *options_.encoding;
@@ -131,9 +187,10 @@ class CopyInImpl final : public CopyIn {
   SqlStatus Flush() {
     if (row_count_ == 0) return {};
     const std::span<Row> batch = std::span(rows_).first(std::exchange(row_count_, 0));
-    SqlStatus status = inserter_->InsertBatch(batch);
+    size_t failed_at = 0;
+    SqlStatus status = Insert(batch, &failed_at);
     if (!status.ok()) {
-      const Origin& origin = origins_[std::min(inserter_->failed_at(), origins_.size() - 1)];
+      const Origin& origin = origins_[std::min(failed_at, origins_.size() - 1)];
       const bool quotes = origin.text && status.sqlstate() != "23505";
       AddContext(
           origin.line,
@@ -148,12 +205,11 @@ class CopyInImpl final : public CopyIn {
     return status;
   }
 
-  const planner::PlanRef plan_;
-  const planner::Insert& insert_;
   const std::vector<sql::Type> types_;
   const binder::CopyFileOptions options_;
-  ExecState state_;
-  std::unique_ptr<RowInserter> inserter_;
+  const Replan replan_;
+  txn::Txn* const txn_;
+  std::list<CopyPart> parts_;
   CopyParser parser_;
   const txn::Savepoint savepoint_;
   sql::IoContext io_;
@@ -170,9 +226,10 @@ class CopyInImpl final : public CopyIn {
 SqlResult<std::unique_ptr<CopyIn>> CopyIn::Start(planner::PlanRef plan,
                                                  std::vector<sql::Type> field_types,
                                                  binder::CopyFileOptions options,
-                                                 const ExecContext& context) {
-  auto copy = std::make_unique<CopyInImpl>(std::move(plan), std::move(field_types),
-                                           std::move(options), context);
+                                                 const ExecContext& context, Replan replan) {
+  auto copy =
+      std::make_unique<CopyInImpl>(PlanSource::Choice{std::move(plan), context},
+                                   std::move(field_types), std::move(options), std::move(replan));
   SQL_RETURN_IF_ERROR(copy->Begin());
   return std::unique_ptr<CopyIn>(std::move(copy));
 }

@@ -67,6 +67,24 @@ SqlStatus RunCheck(ExecState* state, const PendingCheck& check, const std::vecto
                                                        : key.CheckUnreferenced(values, false);
 }
 
+// Requires that the constraint exists.
+SqlStatus RunCheckOnAll(ExecState* state, const PendingValues& pending) {
+  const auto run = [&](const std::vector<Row>& batch) {
+    return RunCheck(state, pending.check, batch);
+  };
+  for (const auto& [begin, end] : pending.ranges) {
+    SQL_RETURN_IF_ERROR(pending.values.ForEachBatch(begin, end, run));
+  }
+  return {};
+}
+
+void ReplacePending(txn::Txn* txn, PendingList kept) {
+  DeferredState* deferred = FindDeferredState(txn);
+  txn->OnUndo([deferred, before = std::exchange(deferred->pending, std::move(kept))] {
+    deferred->pending = before;
+  });
+}
+
 SqlResult<catalog::SnapshotPtr> CatalogOfStatement(const ExecContext& context) {
   const Result<catalog::SnapshotPtr> catalog = context.catalog->ForTxn(context.txn);
   if (!catalog.ok()) return FromTxn(catalog.status(), *context.txn, context.snapshot.get());
@@ -175,14 +193,9 @@ SqlStatus RunPendingChecks(ExecState* state, bool all) {
       kept.push_back(pending);
       continue;
     }
-    const auto run = [&](const std::vector<Row>& batch) { return RunCheck(state, check, batch); };
-    for (const auto& [begin, end] : pending->ranges) {
-      SQL_RETURN_IF_ERROR(pending->values.ForEachBatch(begin, end, run));
-    }
+    SQL_RETURN_IF_ERROR(RunCheckOnAll(state, *pending));
   }
-  txn.OnUndo([deferred, before = std::exchange(deferred->pending, std::move(kept))] {
-    deferred->pending = before;
-  });
+  ReplacePending(&txn, std::move(kept));
   return {};
 }
 
@@ -216,16 +229,33 @@ SqlStatus SetConstraints(const ExecContext& context, const std::vector<parser::R
   return RunChecksAsStatement(context, false);
 }
 
-SqlStatus CheckNoPendingChecks(txn::Txn* txn, const catalog::TableDescriptor& table,
+// PostgreSQL queues a unique check only for a row that has met a duplicate. A check that passes
+// here need not run again: it leaves its locks, so no other transaction can add such a row.
+SqlStatus CheckNoPendingChecks(const ExecContext& context, const catalog::TableDescriptor& table,
                                std::string_view command) {
-  const DeferredState* state = FindDeferredState(txn);
-  if (state == nullptr ||
-      std::none_of(state->pending.begin(), state->pending.end(),
-                   [&table](const auto& pending) { return pending->check.changed == table.id; })) {
-    return {};
+  if (!HasDeferredChecks(context.txn)) return {};
+  const planner::Plan no_plan;
+  ExecState state(no_plan, context);
+  PendingList kept;
+  for (const auto& pending : FindDeferredState(context.txn)->pending) {
+    const PendingCheck& check = pending->check;
+    if (check.changed != table.id) {
+      kept.push_back(pending);
+      continue;
+    }
+    if (check.kind == PendingCheck::Kind::kUnique) {
+      if (ConstraintByOid(context.snapshot->FindTable(check.owner), check.constraint) == nullptr)
+        continue;
+      SqlStatus checked = RunCheckOnAll(&state, *pending);
+      if (checked.ok()) continue;
+      if (!checked.sqlstate().starts_with("23")) return checked;
+    }
+    return {"55006", "cannot " + std::string(command) + " \"" + table.name +
+                         "\" because it has pending trigger events"};
   }
-  return {"55006", "cannot " + std::string(command) + " \"" + table.name +
-                       "\" because it has pending trigger events"};
+  SQL_RETURN_IF_ERROR(state.SettleLocks());
+  ReplacePending(context.txn, std::move(kept));
+  return {};
 }
 
 }  // namespace borealis::executor

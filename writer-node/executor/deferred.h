@@ -23,8 +23,9 @@ sql::SqlStatus SetConstraints(const ExecContext& context,
                               const std::vector<std::string>& search_path, bool deferred);
 
 // Fails with 55006 if changes of the table have checks pending. `command` is, for example,
-// "ALTER TABLE".
-sql::SqlStatus CheckNoPendingChecks(txn::Txn* txn, const catalog::TableDescriptor& table,
+// "ALTER TABLE". Unique and exclusion constraints are checked now, and count only if violated.
+sql::SqlStatus CheckNoPendingChecks(const ExecContext& context,
+                                    const catalog::TableDescriptor& table,
                                     std::string_view command);
 
 }  // namespace borealis::executor

@@ -15,6 +15,16 @@ SqlStatus LockExclusionGroup(ExecState* state, const Bytes& group) {
 
 }  // namespace
 
+SqlResult<bool> RivalsStand(ExecState* state, const std::vector<Bytes>& rows,
+                            txn::AccessKind mode) {
+  txn::Txn& txn = state->txn();
+  if (!txn.waits()) return true;
+  const Version looked_at = txn.snapshot();
+  for (const Bytes& row : rows) SQL_RETURN_IF_ERROR(state->TxnError(txn.Lock(row, mode).status()));
+  SQL_RETURN_IF_ERROR(state->SettleLocks());
+  return txn.snapshot() == looked_at;
+}
+
 SqlStatus CheckExclusion(ExecState* state, const catalog::TablePtr& table,
                          const catalog::IndexDescriptor& index, const std::vector<Row>& values) {
   catalog::ExclusionIndex exclusion(state->codec(table), index);
@@ -22,8 +32,14 @@ SqlStatus CheckExclusion(ExecState* state, const catalog::TablePtr& table,
   for (const Row& tuple : values) groups.insert(exclusion.GroupKey(tuple));
   for (const Bytes& group : groups) SQL_RETURN_IF_ERROR(LockExclusionGroup(state, group));
   for (const Row& tuple : values) {
-    SQL_ASSIGN_OR_RETURN(const auto rival,
-                         exclusion.FindRival(&state->txn(), &state->eval, tuple, true));
+    std::optional<Row> rival;
+    for (bool stands = false; !stands;) {
+      std::vector<Bytes> rows;
+      SQL_ASSIGN_OR_RETURN(rival,
+                           exclusion.FindRival(&state->txn(), &state->eval, tuple, true, &rows));
+      if (!rival) break;
+      SQL_ASSIGN_OR_RETURN(stands, RivalsStand(state, rows, txn::AccessKind::kShare));
+    }
     if (!rival) continue;
     SqlStatus error = ConstraintError(
         "23P01", "conflicting key value violates exclusion constraint \"" + index.name + "\"",

@@ -15,4 +15,8 @@ SqlStatus CheckExclusion(ExecState* state, const catalog::TablePtr& table,
 SqlResult<bool> WouldBeExcluded(ExecState* state, const catalog::TableCodec& codec,
                                 const catalog::IndexDescriptor& index, const Row& values);
 
+// Waits for those who are deleting or changing rows that violate a constraint. Returns false if the
+// check has to look again, at the newer snapshot that the transaction then has.
+SqlResult<bool> RivalsStand(ExecState* state, const std::vector<Bytes>& rows, txn::AccessKind mode);
+
 }  // namespace borealis::executor

@@ -279,10 +279,12 @@ SqlResult<std::unique_ptr<Execution>> Execution::Start(planner::PlanRef plan,
 
 SqlResult<std::unique_ptr<Execution>> Execution::Start(PlanSource* source) {
   std::unique_ptr<Impl> impl;
+  std::optional<uint64_t> notice_mark;  // of a plan that was undone
   for (int overtaken = 0; overtaken < kTurnsMax;) {
     if (impl == nullptr) {
       SQL_ASSIGN_OR_RETURN(PlanSource::Choice choice, source->Choose());
       impl = std::make_unique<Impl>(std::move(choice.plan), choice.context);
+      if (notice_mark) impl->state.context.code->RetractNotices(*notice_mark);
       impl->Begin();
     }
     const Turn turn = impl->RunTurn(/*is_last=*/overtaken + 1 == kTurnsMax);
@@ -297,6 +299,7 @@ SqlResult<std::unique_ptr<Execution>> Execution::Start(PlanSource* source) {
     }
     txn::Txn& txn = impl->state.txn();
     const txn::Savepoint savepoint = impl->savepoint;
+    notice_mark = impl->notice_mark;
     impl = nullptr;
     txn.RollbackTo(savepoint);
     ++overtaken;

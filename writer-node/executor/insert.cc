@@ -32,6 +32,7 @@ class InsertOp final : public DmlOp, public RowInserter {
   }
 
   size_t failed_at() const override { return failed_at_; }
+  Row& unplaced_row() override { return unplaced_; }
 
  private:
   // The error is that of the first row that has one, as if they were inserted one by one.
@@ -57,15 +58,16 @@ class InsertOp final : public DmlOp, public RowInserter {
       failed_at_ = sources[std::min(targets_.failed_at(), sources.size() - 1)];
       return written;
     }
-    SQL_RETURN_IF_ERROR(invalid);
+    if (!state_->plan_outdated) SQL_RETURN_IF_ERROR(invalid);
     for (size_t i = 0; i < changes.size(); ++i) {
       SQL_RETURN_IF_ERROR(targets_.AfterRow(changes[i]));
       SQL_RETURN_IF_ERROR(Return(changes[i], inputs[sources[i]]));
     }
-    return {};
+    return invalid;
   }
 
   SqlStatus Run(const Spool& inputs) override {
+    unplaced_.clear();
     if (insert_.infer_arbiters) {
       SQL_ASSIGN_OR_RETURN(inferred_, insert_.infer_arbiters(state_->params));
     }
@@ -84,11 +86,15 @@ class InsertOp final : public DmlOp, public RowInserter {
   // Returns a change without a table if the filter or a trigger rejects the row.
   SqlResult<PlacedChange> NewRow(const Row& input) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    Row row(table().columns.size());
-    SQL_RETURN_IF_ERROR(Assign(insert_.set, input, targets_.named(), &row));
-    SQL_ASSIGN_OR_RETURN(const bool wanted, state_->Passes(insert_.filter, row));
-    if (!wanted) return PlacedChange();
-    SQL_ASSIGN_OR_RETURN(PlacedChange change, targets_.PlaceNew(std::move(row)));
+    if (unplaced_.empty()) {
+      Row row(table().columns.size());
+      SQL_RETURN_IF_ERROR(Assign(insert_.set, input, targets_.named(), &row));
+      SQL_ASSIGN_OR_RETURN(const bool wanted, state_->Passes(insert_.filter, row));
+      if (!wanted) return PlacedChange();
+      unplaced_ = std::move(row);
+    }
+    SQL_ASSIGN_OR_RETURN(PlacedChange change, targets_.PlaceNew(std::move(unplaced_)));
+    unplaced_.clear();
     SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(&change));
     if (!kept) return PlacedChange();
     return change;
@@ -329,6 +335,7 @@ class InsertOp final : public DmlOp, public RowInserter {
 
   const planner::Insert& insert_;
   size_t failed_at_ = 0;
+  Row unplaced_;
   // What is under the unique keys of the current batch, as the statement has left them so far.
   std::unordered_map<Bytes, std::optional<Bytes>> fetched_;
   Version fetched_at_;

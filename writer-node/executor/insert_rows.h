@@ -19,6 +19,10 @@ class RowInserter {
   virtual SqlStatus InsertBatch(std::span<const Row> inputs) = 0;
   // Returns the position of the input that InsertBatch() failed at.
   virtual size_t failed_at() const = 0;
+  // Returns the row, with its defaults, whose partition has failed InsertBatch(); else an empty
+  // one. If it is set before a batch, it stands for the first input, whose defaults are not
+  // computed.
+  virtual Row& unplaced_row() = 0;
 };
 
 std::unique_ptr<RowInserter> MakeRowInserter(ExecState* state, const planner::Insert& node);

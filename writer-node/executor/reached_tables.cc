@@ -3,6 +3,27 @@
 #include "writer-node/catalog/definition_fence.h"
 
 namespace borealis::executor {
+namespace {
+
+// A migration may have come and gone since the snapshot, so that the lock needed no wait. The
+// commit would fail on it, and a statement that can be planned again need not let that happen.
+SqlResult<bool> ChangedBeforeLock(ExecState* state, const catalog::TableDescriptor& table) {
+  txn::Txn& txn = state->txn();
+  if (!txn.waits() || txn.options().isolation != txn::Isolation::kReadCommitted ||
+      !txn.InRestartScope() || !txn.owns_snapshot() || txn.TableLockVersion() <= txn.snapshot()) {
+    return false;
+  }
+  const Result<catalog::SnapshotPtr> before = state->context.catalog->At(txn.snapshot());
+  if (!before.ok()) return state->TxnError(before.status());
+  const Result<catalog::SnapshotPtr> now = state->context.catalog->At(txn.TableLockVersion());
+  if (!now.ok()) return state->TxnError(now.status());
+  if (*before == *now) return false;
+  const catalog::TablePtr was = (*before)->ForDatabase(table.database)->FindTable(table.id);
+  const catalog::TablePtr is = (*now)->ForDatabase(table.database)->FindTable(table.id);
+  return was != is && (was == nullptr || is == nullptr || !(*was == *is));
+}
+
+}  // namespace
 
 // The definition is certified from the transaction's present snapshot on. Where that can move while
 // the statement runs, it may be newer than the catalog that the plan was checked against.
@@ -12,6 +33,8 @@ SqlResult<const catalog::CatalogSnapshot*> ReachTableOrRenew(ExecState* state,
   constexpr const catalog::CatalogSnapshot* kCurrent = nullptr;
   txn::Txn& txn = state->txn();
   SQL_RETURN_IF_ERROR(state->TxnError(txn.LockReachedTable(table.id, mode)));
+  SQL_ASSIGN_OR_RETURN(const bool changed, ChangedBeforeLock(state, table));
+  if (changed) return DefinitionHasChanged(state, table);
   const bool moves = !txn.InRestartScope() && txn.MayFollowRows();
   if (moves && txn.TableLockVersion() > txn.snapshot()) txn.AdvanceSnapshot();
   SQL_RETURN_IF_ERROR(state->TxnError(catalog::UseDefinition(&txn, table, may_change)));
@@ -32,6 +55,8 @@ SqlResult<const catalog::CatalogSnapshot*> ReachTableOrRenew(ExecState* state,
 
 SqlStatus DefinitionHasChanged(ExecState* state, const catalog::TableDescriptor& table) {
   state->plan_outdated = true;
+  if (state->resumes)
+    return {"40001", "the definition of table \"" + table.name + "\" has changed"};
   return state->TxnError(state->txn().StaleStatement())
       .WithDetail("The definition of table \"" + table.name + "\" has changed.");
 }

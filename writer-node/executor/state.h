@@ -67,6 +67,8 @@ class ExecState : public sql::SubplanRunner {
   bool certify_reads = false;
   // A table that the statement has reached is no longer defined as the plan says.
   bool plan_outdated = false;
+  // The statement then keeps what it has written, and goes on by a new plan (copy_in.cc).
+  bool resumes = false;
   // Catalogs that are newer than the plan, by which foreign keys were checked.
   std::vector<catalog::SnapshotPtr> newer_catalogs;
   // Operators run a second time, and must call nothing volatile: such conditions pass, and such

@@ -214,21 +214,33 @@ SqlStatus TableWriter::RequireFree(std::span<const RowChange> changes,
       owners.emplace_back(i, &table().secondary[entry.index]);
     }
   }
-  if (keys.empty()) return {};
-  current_ = owners[0].first;
-  const auto stored = state_->txn().ClaimUniqueKeys(keys);
-  if (!stored.ok()) return state_->TxnError(stored.status());
+  // Keys after the first duplicate are not claimed: the statement fails without waiting for them.
+  size_t duplicate = keys.size();
+  std::vector<size_t> unknown;  // positions of the keys that only the transaction can tell of
   std::unordered_set<std::string_view> seen;
-  for (size_t i = 0; i < keys.size(); ++i) {
+  for (size_t i = 0; i < duplicate; ++i) {
     SQL_ASSIGN_OR_RETURN(const HeldWrite own, changes_.HeldBack(keys[i]));
-    const bool taken = own.exists ? own.value.has_value() : (*stored)[i];
-    if (!taken && seen.insert(keys[i]).second) continue;
-    current_ = owners[i].first;
-    const catalog::IndexDescriptor& index = *owners[i].second;
-    SQL_ASSIGN_OR_RETURN(const Row values, IndexValuesOf(index, changes[current_].after));
-    return UniqueViolation(*state_, table(), index, values);
+    if (own.value || (keys.size() > 1 && !seen.insert(keys[i]).second)) {
+      duplicate = i;
+    } else if (!own.exists) {
+      unknown.push_back(i);
+    }
   }
-  return {};
+  std::vector<Bytes> claimed;
+  claimed.reserve(unknown.size());
+  for (const size_t i : unknown) claimed.push_back(std::move(keys[i]));
+  if (!claimed.empty()) {
+    current_ = owners[0].first;
+    const auto stored = state_->txn().ClaimUniqueKeys(claimed);
+    if (!stored.ok()) return state_->TxnError(stored.status());
+    const auto taken = std::ranges::find(*stored, true);
+    if (taken != stored->end()) duplicate = unknown[static_cast<size_t>(taken - stored->begin())];
+  }
+  if (duplicate == keys.size()) return {};
+  current_ = owners[duplicate].first;
+  const catalog::IndexDescriptor& index = *owners[duplicate].second;
+  SQL_ASSIGN_OR_RETURN(const Row values, IndexValuesOf(index, changes[current_].after));
+  return UniqueViolation(*state_, table(), index, values);
 }
 
 SqlStatus TableWriter::WriteNewKeys(const RowChange& change, Step* step) {

@@ -4,41 +4,75 @@
 #include "writer-node/binder/bind_copy.h"
 #include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/planner/planner.h"
+#include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
 namespace {
 
+// Binds and plans a COPY for the catalog at the transaction's snapshot.
+class CopyPlanner final : public executor::PlanSource {
+ public:
+  using Bind = std::function<sql::SqlResult<Choice>(binder::BoundCopyStmt*)>;
+
+  CopyPlanner(StatementContext& context, CodeSession& code, Bind bind)
+      : context_(context), code_(code), bind_(std::move(bind)) {}
+
+  sql::SqlResult<Choice> Choose() override {
+    SQL_ASSIGN_OR_RETURN(Choice choice, bind_(&bound_));
+    plan_ = choice.plan;
+    return choice;
+  }
+
+  // In read committed the execution takes a newer snapshot than that of the plan's catalog.
+  sql::SqlResult<bool> IsOutdated(const sql::SqlStatus& outcome, bool known_outdated) override {
+    if (known_outdated)
+      return context_.txn()->options().isolation == txn::Isolation::kReadCommitted;
+    if (plan_->code.runs || plan_->acts) return !outcome.ok() && code_.TakeOutdated();
+    const sql::SqlResult<catalog::SnapshotPtr> now = context_.ExactCatalog();
+    if (!now.ok()) return outcome.ok() ? sql::SqlResult<bool>(now.status()) : false;
+    return !PlanStands(*plan_, **now);
+  }
+
+  // Returns all but the statement of the last choice.
+  binder::BoundCopyStmt& bound() { return bound_; }
+
+ private:
+  StatementContext& context_;
+  CodeSession& code_;
+  const Bind bind_;
+  binder::BoundCopyStmt bound_;
+  planner::PlanRef plan_;
+};
+
 // One COPY on a connection.
 class CopyTransfer {
  public:
-  CopyTransfer(StatementContext& context, pgwire::Connection& connection, planner::PlanRef plan,
-               const executor::ExecContext& exec)
-      : context_(context), connection_(connection), plan_(std::move(plan)), exec_(exec) {}
+  CopyTransfer(StatementContext& context, pgwire::Connection& connection, CopyPlanner& planner)
+      : context_(context), connection_(connection), planner_(planner) {}
 
-  sql::SqlResult<uint64_t> Receive(binder::BoundCopyStmt bound) {
+  sql::SqlResult<uint64_t> Receive() {
+    SQL_ASSIGN_OR_RETURN(const executor::PlanSource::Choice first, planner_.Choose());
+    binder::BoundCopyStmt& bound = planner_.bound();
     const pgwire::Format format = WireFormat(bound.options);
     const size_t fields = bound.field_types.size();
-    SQL_ASSIGN_OR_RETURN(auto copy, executor::CopyIn::Start(plan_, std::move(bound.field_types),
-                                                            std::move(bound.options), exec_));
+    SQL_ASSIGN_OR_RETURN(
+        auto copy,
+        executor::CopyIn::Start(first.plan, std::move(bound.field_types), std::move(bound.options),
+                                first.context, [this] { return planner_.Choose(); }));
     connection_.out().CopyInResponse(format, fields);
     if (!connection_.Flush().ok()) return ConnectionLost();
     SQL_RETURN_IF_ERROR(ReceiveUntilDone(copy.get()));
     return copy->Finish();
   }
 
-  sql::SqlResult<uint64_t> Send(binder::CopyFileOptions options, const sql::IoContext& io) {
-    SQL_ASSIGN_OR_RETURN(auto run, executor::Execution::Start(plan_, exec_));
-    // In read committed the execution took a newer snapshot than the plan's catalog. Nothing was
-    // sent yet, so outside a block the session runs it again.
-    SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr now, context_.ExactCatalog());
-    if (!PlanStands(*plan_, *now)) {
-      return sql::SqlStatus("40001", "could not serialize access: a table of the COPY was changed");
-    }
+  sql::SqlResult<uint64_t> Send(const sql::IoContext& io) {
+    SQL_ASSIGN_OR_RETURN(auto run, executor::Execution::Start(&planner_));
+    binder::CopyFileOptions& options = planner_.bound().options;
     pgwire::Encoder& out = connection_.out();
     out.CopyOutResponse(WireFormat(options), options.columns.size());
-    executor::CopyOut encoder(plan_->columns, std::move(options), io);
+    executor::CopyOut encoder(run->plan().columns, std::move(options), io);
     SQL_ASSIGN_OR_RETURN(const Bytes header, encoder.Begin());
     if (!header.empty()) out.CopyData(header);
     uint64_t count = 0;
@@ -100,8 +134,7 @@ class CopyTransfer {
 
   StatementContext& context_;
   pgwire::Connection& connection_;
-  const planner::PlanRef plan_;
-  const executor::ExecContext exec_;
+  CopyPlanner& planner_;
   bool broken_ = false;
 };
 
@@ -109,26 +142,36 @@ class CopyTransfer {
 
 sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query,
                                 Outcome* outcome) {
-  block_.txn()->BeginStatement();
-  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog, ExactCatalog());
-  auto bound = binder::BindCopyStmt(stmt, BindOptionsFor(catalog, query.text));
-  if (!bound.ok()) {
-    if (catalog::CatalogChangedDuringLock(*block_.txn())) return RunCopy(stmt, query, outcome);
-    SQL_RETURN_IF_ERROR(RecordCatalogRead());
-    return bound.status();
-  }
-  // As in PostgreSQL, the binary format ignores the option ENCODING.
-  if (bound->options.encoding == nullptr ||
-      bound->options.format == binder::CopyFileFormat::kBinary) {
-    bound->options.encoding = &settings_.client_encoding();
-  }
-  SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound->statement)));
-  SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *catalog));
-  SQL_RETURN_IF_ERROR(CheckReadOnly(*plan));
-  CopyTransfer transfer(*this, connection_, std::move(plan),
-                        MakeExecContext(catalog, nullptr, false));
-  const sql::SqlResult<uint64_t> rows = stmt.from ? transfer.Receive(std::move(*bound))
-                                                  : transfer.Send(std::move(bound->options), Io());
+  bool receiving = false;  // rows may have been written, so the statement cannot begin again
+  const auto bind = [&](binder::BoundCopyStmt* out) -> sql::SqlResult<CopyPlanner::Choice> {
+    for (;;) {
+      if (!receiving) block_.txn()->BeginStatement();
+      SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog, ExactCatalog());
+      auto bound = binder::BindCopyStmt(stmt, BindOptionsFor(catalog, query.text));
+      if (!bound.ok() && catalog::CatalogChangedDuringLock(*block_.txn())) {
+        block_.txn()->RollbackTo(block_.txn()->SetSavepoint());  // forgets only the failure
+        continue;
+      }
+      if (!bound.ok()) {
+        SQL_RETURN_IF_ERROR(RecordCatalogRead());
+        return bound.status();
+      }
+      *out = std::move(*bound);
+      // As in PostgreSQL, the binary format ignores the option ENCODING.
+      if (out->options.encoding == nullptr ||
+          out->options.format == binder::CopyFileFormat::kBinary) {
+        out->options.encoding = &settings_.client_encoding();
+      }
+      SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(out->statement)));
+      if (!receiving) SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *catalog));
+      SQL_RETURN_IF_ERROR(CheckReadOnly(*plan));
+      receiving = stmt.from;
+      return CopyPlanner::Choice{std::move(plan), MakeExecContext(catalog, nullptr, false)};
+    }
+  };
+  CopyPlanner planner(*this, *code_, bind);
+  CopyTransfer transfer(*this, connection_, planner);
+  const sql::SqlResult<uint64_t> rows = stmt.from ? transfer.Receive() : transfer.Send(Io());
   if (transfer.broken()) output_.Close();
   if (!rows.ok()) return rows.status();
   outcome->tag = "COPY " + std::to_string(*rows);

@@ -83,6 +83,24 @@ SqlResult<std::vector<catalog::TablePtr>> TablesToMaintain(StatementContext& con
   return tables;
 }
 
+// Returns the catalog once no migration of a named table is under way, since one may pass the name
+// to another table. As in PostgreSQL, each lock is given up at once.
+SqlResult<catalog::SnapshotPtr> CatalogAfterMigrations(StatementContext& context,
+                                                       const parser::VacuumStmt& stmt) {
+  txn::Txn* txn = context.txn();
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, context.ExactCatalog());
+  const txn::Savepoint unlocked = txn->SetSavepoint();
+  for (const parser::RelationName& name : stmt.tables) {
+    SQL_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindNamedTable(context, snapshot, name));
+    if (table == nullptr || table->is_virtual) continue;
+    const Status locked = txn->LockTable(table->id, wire::LockKind::kAccessShare);
+    SQL_RETURN_IF_ERROR(executor::FromTxn(locked, *txn, snapshot.get()));
+    txn->RollbackTo(unlocked);
+  }
+  txn->AdvanceSnapshot();
+  return context.ExactCatalog();
+}
+
 bool HasVacuumOption(const parser::VacuumStmt& stmt, std::string_view name) {
   return std::ranges::any_of(stmt.options, [name](const parser::Option& option) {
     return option.name == name && ParseSettingBool(option.value.value_or("on")) != false;
@@ -250,10 +268,12 @@ SqlStatus ExecuteVacuum(StatementContext& context, const parser::VacuumStmt& stm
     return {"25001", "VACUUM cannot run inside a transaction block"};
   }
   context.txn()->BeginStatement();
-  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, context.ExactCatalog());
+  SetLockTimeouts(context.settings(), context.txn());
+  const bool waits = context.txn()->waits() && !HasVacuumOption(stmt, "skip_locked");
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot,
+                       waits ? CatalogAfterMigrations(context, stmt) : context.ExactCatalog());
   SQL_ASSIGN_OR_RETURN(const std::vector<catalog::TablePtr> tables,
                        TablesToMaintain(context, snapshot, stmt));
-  SetLockTimeouts(context.settings(), context.txn());
   // Statistics are stored by a transaction, which a read-only one cannot do.
   const bool analyze =
       (!stmt.vacuum || HasVacuumOption(stmt, "analyze")) && !context.block().read_only();

@@ -53,13 +53,17 @@ sql::SqlStatus RunTransactionStmt(const UtilityCall& call, const parser::Transac
 sql::SqlStatus RunSetConstraints(const UtilityCall& call, const parser::SetConstraintsStmt& stmt) {
   StatementRunner& runner = call.session.runner;
   call.WarnOutsideBlock("SET CONSTRAINTS");
+  const bool had_snapshot = static_cast<bool>(runner.txn()->snapshot());
   runner.txn()->BeginStatement();
   SetLockTimeouts(runner.settings(), runner.txn());
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, runner.ExactCatalog());
   const executor::ExecContext context = runner.MakeExecContext(snapshot, nullptr, false);
   const std::vector<std::string> path = runner.functions().SearchPath(/*with_implicit=*/true);
   SQL_RETURN_IF_ERROR(executor::SetConstraints(context, stmt.names, path, stmt.deferred));
-  return executor::FireDeferredTriggers(context, /*all=*/false);
+  SQL_RETURN_IF_ERROR(executor::FireDeferredTriggers(context, /*all=*/false));
+  // As in PostgreSQL, it does not fix the snapshot of repeatable read.
+  if (!had_snapshot) runner.txn()->DropSnapshot();
+  return {};
 }
 
 }  // namespace borealis::session

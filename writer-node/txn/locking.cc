@@ -342,6 +342,7 @@ Result<std::vector<bool>> Txn::LookAndLock(const std::vector<Bytes>& keys, bool 
       if (i % 16 == 15) env::GiveWay();
       if (found[i]) {
         RETURN_IF_ERROR(Lock(keys[i], AccessKind::kKeyShare).status());
+        if (claim) break;  // the caller fails on this duplicate, and needs no further key
       } else if (claim) {
         const bool across = WaitsFor(keys[i]);
         RETURN_IF_ERROR(

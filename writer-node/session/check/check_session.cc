@@ -173,11 +173,11 @@ SqlResult<sql::TableFunctionRowsPtr> CheckSession::CheckTable(uint32_t oid) {
   };
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog,
                        LockThenLook(context_, wire::LockKind::kAccessShare, choose));
+  const executor::ExecContext execution = context_.MakeExecContext(catalog, nullptr, false);
   // Until its deferred checks have run, the transaction itself may break a constraint.
   for (const catalog::TablePtr& read : TablesReadByCheck(*catalog, table)) {
-    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(context_.txn(), *read, "check table"));
+    SQL_RETURN_IF_ERROR(executor::CheckNoPendingChecks(execution, *read, "check table"));
   }
-  const executor::ExecContext execution = context_.MakeExecContext(catalog, nullptr, false);
   auto rows = std::make_unique<ProblemRows>(execution);
   for (const catalog::TablePtr& leaf : catalog::LeavesOf(*catalog, table)) {
     const auto keep = [&](const TableProblem& problem) { return rows->Add(leaf->oid, problem); };
