@@ -60,6 +60,14 @@ def source_directory(suite="regress"):
     return target
 
 
+def is_ordered(sql: str) -> bool:
+    """Returns whether the statement has an ORDER BY outside all parentheses."""
+    count = 1
+    while count:
+        sql, count = re.subn(r"\([^()]*\)", " ", sql)
+    return re.search(r"(?is)\border\s+by\b[^()]*$", sql) is not None
+
+
 class Client:
     """One connection, which is opened again when a statement ends it."""
 
@@ -80,8 +88,7 @@ class Client:
             if isinstance(error, ConnectionLost) or error.severity == "FATAL":
                 self.close()
             return getattr(error, "sqlstate", "connection lost"), error
-        ordered = re.search(r"(?is)\border\s+by\b(?:[^()]|\([^()]*\))*$", statement.sql)
-        order = list if ordered else lambda rows: sorted(rows, key=repr)
+        order = list if is_ordered(statement.sql) else lambda rows: sorted(rows, key=repr)
         compared = [
             # The OIDs of user-defined types differ between any two servers.
             (

@@ -1,60 +1,37 @@
-"""Recognises the differences from PostgreSQL that the manual lists.
+"""Recognises the differences from PostgreSQL that the manual lists."""
 
-Each rule quotes the manual, and tests/schedules/test_checker fails if the quotation is gone. A rule
-names both the symptom and the circumstances, so that it hides no fault with the same symptom."""
-
-import dataclasses
 import itertools
 import re
-from collections.abc import Callable
 
-from . import reference
-from .compare import Comparison, Symptom
+from . import accidents, replays
+from .compare import Symptom
 from .finding import DDL, Finding
 from .reference import ROW_LOCK_TYPES
-from .script import Step
-from .stage import Stage
+from .replays import Player, equals_late_start
+from .rules import (
+    ADDS_KEY,
+    BUILDS_INDEX,
+    CHANGES_OBJECT,
+    LOCKS_ROWS,
+    REWRITES,
+    SEVERAL_ROWS,
+    WRITES,
+    Rule,
+    Rules,
+    any_matches,
+    either_side,
+)
 
-WRITES = r"\b(INSERT|UPDATE|DELETE|MERGE|FROM STDIN|EXECUTE q|do_\w+)\b"
-LOCKS_ROWS = r"FOR (NO KEY |KEY )?(UPDATE|SHARE)|DO UPDATE|do_rowtype"
-ADDS_KEY = r"\b(INSERT|FROM STDIN|do_upsert|do_put)\b|SET (id|b) ="
-BUILDS_INDEX = r"^(CREATE (UNIQUE )?INDEX|REINDEX \w+) (?!CONCURRENTLY)"
-REWRITES = r"^ALTER TABLE \S+ (ALTER \w+ TYPE|ADD .*STORED|.*ADD PRIMARY KEY)|^(TRUNCATE|REINDEX)"
-CHANGES_OBJECT = r"^(ALTER|DROP|CREATE OR REPLACE) (ROLE|SCHEMA|TYPE|DOMAIN|FUNCTION)|^GRANT \w+ TO"
-
-
-@dataclasses.dataclass(frozen=True)
-class Rule:
-    name: str
-    page: str  # under docs/
-    quotation: str
-    applies: Callable[[Finding, Stage], bool]  # The stage is PostgreSQL's.
-
-
-RULES: list[Rule] = []
+RULES = Rules(accidents.RULES)
+rule = RULES.add
 
 
-def rule(page: str, quotation: str) -> Callable[[Callable[[Finding, Stage], bool]], None]:
-    def add(applies: Callable[[Finding, Stage], bool]) -> None:
-        RULES.append(Rule(applies.__name__.replace("_", " "), page, quotation, applies))
-
-    return add
-
-
-def rule_for(finding: Finding, postgres: Stage) -> Rule | None:
-    return next((each for each in RULES if each.applies(finding, postgres)), None)
-
-
-def any_matches(steps: list[Step], pattern: str) -> bool:
-    return any(step.matches(pattern) for step in steps)
-
-
-def either_side(found: Finding, one: str, other: str) -> bool:
-    """Returns whether the waiter matches one pattern and a statement of its blockers the other."""
-    blocking = found.blocking_steps()
-    return any(
-        found.step_matches(a) and any_matches(blocking, b) for a, b in ((one, other), (other, one))
-    )
+def rule_for(finding: Finding, player: Player) -> Rule | None:
+    """Returns the rule that explains the difference, or the wait that it follows from."""
+    if direct := next((each for each in RULES if each.applies(finding, player)), None):
+        return direct
+    wait = replays.underlying_wait(finding, player)
+    return wait and rule_for(wait, player)
 
 
 def fails_on_old_snapshot(found: Finding) -> bool:
@@ -64,7 +41,7 @@ def fails_on_old_snapshot(found: Finding) -> bool:
 @rule(
     "applications/locks.md", "has committed a conflicting lock, but no change, since its snapshot"
 )
-def lock_committed_since_the_snapshot(found: Finding, _: Stage) -> bool:
+def lock_committed_since_the_snapshot(found: Finding, _: Player) -> bool:
     others = found.committed_meanwhile()
     # A foreign key locks the parent, and a BEFORE trigger that skips a row leaves it locked.
     implicit = found.uses("REFERENCES|RETURN NULL; END IF") and any_matches(others, WRITES)
@@ -81,7 +58,7 @@ def lock_committed_since_the_snapshot(found: Finding, _: Stage) -> bool:
     "applications/transactions.md",
     "Another transaction changed the same row, unique key or table definition first.",
 )
-def key_freed_since_the_snapshot(found: Finding, _: Stage) -> bool:
+def key_freed_since_the_snapshot(found: Finding, _: Player) -> bool:
     frees_key = any_matches(found.committed_meanwhile(), r"\bDELETE\b|SET (id|b) =")
     return fails_on_old_snapshot(found) and found.step_matches(ADDS_KEY) and frees_key
 
@@ -90,20 +67,25 @@ def key_freed_since_the_snapshot(found: Finding, _: Stage) -> bool:
     "applications/transactions.md",
     "Another transaction changed the same row, unique key or table definition first.",
 )
-def definition_changed_since_the_snapshot(found: Finding, _: Stage) -> bool:
+def definition_changed_since_the_snapshot(found: Finding, _: Player) -> bool:
     return fails_on_old_snapshot(found) and any_matches(found.committed_meanwhile(), DDL)
 
 
 @rule("applications/transactions.md", "fails with 40001 if others changed the rows in between")
-def rows_changed_before_a_migration(found: Finding, _: Stage) -> bool:
+def rows_changed_before_a_migration(found: Finding, _: Player) -> bool:
     changed = any_matches(found.committed_meanwhile(), WRITES)
     # With the whole table locked, a changed row shows only at COMMIT.
     fails = found.actual_is("40001") or found.expected_is("40001")
+    # So a validation goes by the rows of the snapshot.
+    violations = ("23502", "23503", "23505", "23514")
+    fails |= found.step_matches(DDL) and (
+        found.expected_is(*violations) or found.actual_is(*violations)
+    )
     return fails and found.keeps_snapshot() and changed and any_matches(found.own_steps(), DDL)
 
 
 @rule("concepts.md", "`serializable` certifies every read")
-def serializable_certifies_every_read(found: Finding, _: Stage) -> bool:
+def serializable_certifies_every_read(found: Finding, _: Player) -> bool:
     if found.isolation() != "serializable":
         return False
     if found.expected_is("40001"):  # PostgreSQL also fails readers, and fails before COMMIT.
@@ -119,7 +101,7 @@ def serializable_certifies_every_read(found: Finding, _: Stage) -> bool:
     "applications/locks.md",
     "A duplicate key is inserted while another transaction has locked or changed the existing row.",
 )
-def duplicate_of_a_locked_row(found: Finding, _: Stage) -> bool:
+def duplicate_of_a_locked_row(found: Finding, _: Player) -> bool:
     upserts = found.step_matches("ON CONFLICT|do_upsert")
     if found.only_postgres_waits("transactionid"):
         skips = found.step_matches("DO NOTHING") and found.actual_succeeds()
@@ -132,7 +114,7 @@ def duplicate_of_a_locked_row(found: Finding, _: Stage) -> bool:
     "applications/locks.md",
     "It may wait for the row's lock before it finds that the row no longer matches.",
 )
-def write_by_key_to_a_row_that_just_changed(found: Finding, _: Stage) -> bool:
+def write_by_key_to_a_row_that_just_changed(found: Finding, _: Player) -> bool:
     no_match = str(found.difference.expected) in ("UPDATE 0", "DELETE 0") and found.step_matches(
         r"WHERE id = "
     )
@@ -146,17 +128,17 @@ def write_by_key_to_a_row_that_just_changed(found: Finding, _: Stage) -> bool:
 
 
 @rule("applications/locks.md", "CREATE INDEX and REINDEX take SHARE ROW EXCLUSIVE")
-def index_builds_take_share_row_exclusive(found: Finding, _: Stage) -> bool:
+def index_builds_take_share_row_exclusive(found: Finding, _: Player) -> bool:
     if found.only_borealis_waits("relation"):
         return either_side(found, BUILDS_INDEX, f"{BUILDS_INDEX}|IN SHARE MODE")
     # PostgreSQL's REINDEX also locks the index against readers.
     return found.only_postgres_waits("index") and either_side(found, "^REINDEX", "")
 
 
-@rule("applications/locks.md", "GRANT and REVOKE take SHARE UPDATE EXCLUSIVE on the table")
-def grants_lock_the_table(found: Finding, _: Stage) -> bool:
+@rule("applications/locks.md", "GRANT, REVOKE and ALTER INDEX take SHARE UPDATE EXCLUSIVE")
+def grants_lock_the_table(found: Finding, _: Player) -> bool:
     return found.only_borealis_waits("relation") and either_side(
-        found, r"^(GRANT|REVOKE) \w+ ON", f"{DDL}|^(LOCK|ANALYZE)"
+        found, r"^((GRANT|REVOKE) \w+ ON|ALTER INDEX)", f"{DDL}|^(LOCK|ANALYZE|DO .*LOCK)"
     )
 
 
@@ -164,7 +146,7 @@ def grants_lock_the_table(found: Finding, _: Stage) -> bool:
     "applications/locks.md",
     "The second waits, as in PostgreSQL, but then gets 42P07 or 42710 instead of 23505.",
 )
-def same_name_twice(found: Finding, _: Stage) -> bool:
+def same_name_twice(found: Finding, _: Player) -> bool:
     tolerant = found.step_matches("IF NOT EXISTS|OR REPLACE")
     if found.expected_is("23505") and 'constraint "pg_' in str(found.difference.expected):
         return found.actual_is("42P07", "42710") or (tolerant and found.actual_succeeds())
@@ -179,55 +161,66 @@ def same_name_twice(found: Finding, _: Stage) -> bool:
 
 
 @rule("applications/locks.md", "A table's first inheritance child takes it on the parent")
-def first_child_waits_for_writers(found: Finding, _: Stage) -> bool:
+def first_child_waits_for_writers(found: Finding, _: Player) -> bool:
     return found.only_borealis_waits("relation") and either_side(
         found, r"\bINHERITS? ", f"{WRITES}|^LOCK"
     )
 
 
 @rule("applications/locks.md", "a rewrite on the tables that reference the rewritten one")
-def rewrite_locks_referencing_tables(found: Finding, _: Stage) -> bool:
-    changes_child = r"^(INSERT INTO|UPDATE|DELETE FROM|COPY|ALTER TABLE|TRUNCATE|LOCK) (c|dup)\b"
-    return (
-        found.only_borealis_waits("relation")
-        and found.uses("REFERENCES")
-        and either_side(found, REWRITES, changes_child)
+def rewrite_locks_referencing_tables(found: Finding, _: Player) -> bool:
+    if not (found.only_borealis_waits("relation") and found.uses("REFERENCES")):
+        return False
+    alters_child = rf"({DDL}|^(LOCK|ANALYZE)).*\b(c|dup)\b"
+    writes_child = r"\b(INTO|UPDATE|DELETE FROM|COPY) (c|dup)\b"
+    return either_side(found, f"{REWRITES}|^REINDEX", alters_child) or either_side(
+        found, "^REINDEX", writes_child
     )
 
 
 @rule("applications/locks.md", "Two transactions change one role, schema, type or function")
-def objects_are_locked(found: Finding, _: Stage) -> bool:
+def objects_are_locked(found: Finding, _: Player) -> bool:
     return found.only_borealis_waits("relation") and either_side(found, CHANGES_OBJECT, DDL)
 
 
-@rule("applications/locks.md", "If it fails, or IF NOT EXISTS skips it")
-def fails_before_or_after_a_wait(found: Finding, _: Stage) -> bool:
+@rule("applications/locks.md", "may find that out before a wait where PostgreSQL does after it")
+def fails_before_or_after_a_wait(found: Finding, _: Player) -> bool:
+    step, answer = found.difference.step, found.difference.expected or found.difference.actual
+    if found.only_borealis_waits("tuple"):
+        several_rows = re.search(SEVERAL_ROWS, step.text()) is not None
+        return found.expected_is("40001") or (several_rows and answer.outcome.startswith("23"))
+    if found.only_postgres_waits("transactionid"):  # for the name of the index
+        return found.step_matches("^(ALTER TABLE|CREATE) .*UNIQUE") and found.actual_is("23505")
     if not (found.only_borealis_waits("relation") or found.only_postgres_waits("relation")):
         return False
-    answer = found.difference.expected or found.difference.actual
     skipped = found.step_matches("IF NOT EXISTS") and str(answer) == "CREATE TABLE AS"
-    # None of these is the outcome of a wait.
+    # None of these is the outcome of a wait. A query must not fail by a definition before its lock.
     refused = answer.outcome.startswith(("42", "2BP", "0A", "23503"))
-    return skipped or (refused and found.step_matches(f"{DDL}|^PREPARE"))
-
-
-@rule("applications/locks.md", "it may hold locks that PostgreSQL would take afterwards")
-def waiter_holds_later_locks(found: Finding, _: Stage) -> bool:
-    wait = found.wait()
-    if found.difference.symptom is not Symptom.WAITS or wait is None:
-        return False
-    waiting = found.reference.events[len(found.trace.events) - 1].waits
-    before = found.reference.events[len(found.trace.events) - 2].waits
-    return any(
-        step.connection in wait.blockers
-        and other.lock_type in ROW_LOCK_TYPES
-        and step.matches(WRITES)
-        for step, other in {**before, **waiting}.items()
+    return skipped or (
+        refused and (found.step_matches(f"{DDL}|^PREPARE") or not found.difference.actual)
     )
 
 
+@rule("applications/locks.md", "may take them in another order")
+def waiter_holds_other_locks(found: Finding, player: Player) -> bool:
+    """Tests that the systems agree without the statements that were waiting at the time."""
+    waiters = list(replays.other_waiters(found))
+    deadlock = found.expected_is("40P01") or found.actual_is("40P01")
+    refused = found.step_matches("NOWAIT|SKIP LOCKED")
+    if not waiters or not (found.wait() or deadlock or refused):
+        return False
+    # Otherwise each waiter needs one lock, and a difference is a fault of the queue.
+    several = found.uses(
+        r"PARTITION|REFERENCES|INHERIT|: (GRANT|REVOKE|REINDEX|(CREATE|ALTER) (UNIQUE )?INDEX)"
+        "|DROP TABLE t|RENAME TO"
+    ) or any_matches(
+        waiters, rf"{WRITES}|{LOCKS_ROWS}|^(DROP TRIGGER|ANALYZE|REINDEX)|_rows\(|\b[vwm]\b"
+    )
+    return several and replays.without_waiters(found, player) is None
+
+
 @rule("applications/differences.md", "computes and locks its rows at DECLARE")
-def cursor_locks_at_declare(found: Finding, _: Stage) -> bool:
+def cursor_locks_at_declare(found: Finding, _: Player) -> bool:
     if found.step_matches("^DECLARE own"):
         return found.only_borealis_waits("tuple") or found.actual_is("40001")
     unfetched = [
@@ -244,23 +237,42 @@ def cursor_locks_at_declare(found: Finding, _: Stage) -> bool:
 
 
 @rule("applications/differences.md", "keeps its rows if its own transaction alters the table")
-def cursor_outlives_a_migration(found: Finding, _: Stage) -> bool:
+def cursor_outlives_a_migration(found: Finding, _: Player) -> bool:
     return found.expected_is("55006") and "active queries" in str(found.difference.expected)
 
 
-@rule(
-    "applications/partitions.md",
-    "A COPY, or a `repeatable read` transaction, fails with 40001 if it writes to a partition",
-)
-def copy_into_a_changed_partition(found: Finding, _: Stage) -> bool:
-    changed = found.uses("PARTITION BY") and any_matches(found.committed_meanwhile(), DDL)
-    return found.actual_is("40001") and found.step_matches("FROM STDIN") and changed
+@rule("applications/partitions.md", "DETACH CONCURRENTLY has no pending state.")
+def detach_has_no_pending_state(found: Finding, _: Player) -> bool:
+    return found.expected_is("55000") and "detach" in str(found.difference.expected).lower()
+
+
+@rule("applications/sessions.md", "An invalid unique index still")
+def invalid_index_is_maintained(found: Finding, _: Player) -> bool:
+    failed_build = any(
+        step.matches("UNIQUE INDEX CONCURRENTLY") and answer.outcome == "23505"
+        for step, answer in found.trace.answers().items()
+    )
+    return failed_build and (found.only_borealis_waits("tuple") or found.actual_is("23505"))
+
+
+@rule("applications/differences.md", "A unique constraint is checked after all rows of an UPDATE")
+def uniqueness_is_checked_last(found: Finding, _: Player) -> bool:
+    if found.step_matches(r"advisory_\w+\(3\)") and found.difference.symptom is Symptom.RESULT:
+        return any(
+            step.matches("RETURNING pg_try") and answer.outcome == "23505"
+            for step, answer in found.trace.answers().items()
+        )
+    return (
+        found.expected_is("23505")
+        and found.actual_succeeds()
+        and found.step_matches(r"^UPDATE \w+ SET (a = a|b = b) \+ .*BETWEEN")
+    )
 
 
 @rule(
     "applications/sessions.md", "DROP INDEX CONCURRENTLY and VALIDATE CONSTRAINT run beside writes"
 )
-def concurrent_index_change_passes_readers(found: Finding, _: Stage) -> bool:
+def concurrent_index_change_passes_readers(found: Finding, _: Player) -> bool:
     writes = any_matches(
         found.blocking_steps(), r"^(INSERT|UPDATE|DELETE|MERGE|COPY) (INTO |FROM )?t\b(?!.*STDOUT)"
     )
@@ -273,21 +285,46 @@ def concurrent_index_change_passes_readers(found: Finding, _: Stage) -> bool:
 
 @rule(
     "applications/differences.md",
-    "Of several violations in one statement, another may be reported.",
+    "Of several errors in one statement, another may be reported.",
 )
-def another_violation(found: Finding, _: Stage) -> bool:
+def another_violation(found: Finding, _: Player) -> bool:
     violations = ("23502", "23503", "23505", "23514", "44000")
     step = found.difference.step
-    several_rows = (
-        step is not None and re.search(r"BETWEEN|\), \(|\\copy \S+ \S", step.text()) is not None
-    )
+    several_rows = step is not None and re.search(SEVERAL_ROWS, step.text()) is not None
+    if found.step_matches(DDL) and (found.expected_is("55006") or found.actual_is("55006")):
+        return found.expected_is("42703", "42P07") or found.actual_is("42703", "42P07")
     if found.actual_is("23514") and "moving row" in str(found.difference.expected):
         return True
     return several_rows and found.expected_is(*violations) and found.actual_is(*violations)
 
 
+@rule("applications/differences.md", "is raised only if the expression is evaluated")
+def constant_error_is_not_evaluated(found: Finding, _: Player) -> bool:
+    no_rows = str(found.difference.actual) == "UPDATE 0" or found.only_borealis_waits("tuple")
+    return found.step_matches("SET d =") and found.expected_is("23514") and no_rows
+
+
+@rule("applications/locks.md", "A move to another partition is no error.")
+def row_has_moved(found: Finding, _: Player) -> bool:
+    return found.expected_is("40001") and "another partition" in str(found.difference.expected)
+
+
+@rule("applications/locks.md", "if its values differ")
+def row_has_its_old_values(found: Finding, _: Player) -> bool:
+    waits = found.reference.waits()
+    drew_first = any(step.matches("SET ver = nextval") for step in waits)
+    sets_constant = found.uses(r"SET (a = [\d$]|b = 10|id =|a = \(SELECT)")
+    return found.difference.symptom is Symptom.ORDER and drew_first and sets_constant
+
+
+@rule("applications/transactions.md", "or alters a sequence that has given out values since")
+def sequence_has_moved_on(found: Finding, _: Player) -> bool:
+    drawn = found.uses("nextval")
+    return fails_on_old_snapshot(found) and found.step_matches("^ALTER SEQUENCE") and drawn
+
+
 @rule("applications/differences.md", "It is refused with 0A000 on an inheritance parent")
-def current_of_an_inheritance_parent(found: Finding, _: Stage) -> bool:
+def current_of_an_inheritance_parent(found: Finding, _: Player) -> bool:
     return found.actual_is("0A000") and found.step_matches("CURRENT OF") and found.uses("INHERIT")
 
 
@@ -295,7 +332,7 @@ def current_of_an_inheritance_parent(found: Finding, _: Stage) -> bool:
     "applications/differences.md",
     "A `repeatable read` transaction keeps the definitions and privileges of its snapshot",
 )
-def definitions_of_the_snapshot(found: Finding, _: Stage) -> bool:
+def definitions_of_the_snapshot(found: Finding, _: Player) -> bool:
     serious = found.difference.symptom in (Symptom.CRASH, Symptom.HANG) or found.actual_is("XX000")
     # A new table, view or plain index changes nothing for statements that do not name it.
     adds_only = (
@@ -308,107 +345,15 @@ def definitions_of_the_snapshot(found: Finding, _: Stage) -> bool:
     return found.keeps_snapshot() and not serious and any_matches(changes, DDL)
 
 
-@rule("design/schedules.md", "A session may go by cached catalog entries there")
-def outdated_cache_of_postgres(found: Finding, _: Stage) -> bool:
-    if found.actual_is("0A000") and "cached plan" in str(found.difference.actual):
-        return found.step_matches(r"\bdup\b") and found.uses("TEMP TABLE")
-    of_types = r"\b(TYPE|DOMAIN|FUNCTION|ROLE|SCHEMA)\b|mood|pair|\bf\("
-    changed = any_matches(found.committed_meanwhile(also_before=4), CHANGES_OBJECT)
-    return (
-        found.difference.symptom is Symptom.OUTCOME
-        and changed
-        and found.step_matches(of_types)
-        and not found.actual_is("40001", "XX000")
-    )
-
-
-@rule("design/schedules.md", "ON CONFLICT without a target refuses a deferrable key there")
-def conflict_before_a_deferrable_key(found: Finding, _: Stage) -> bool:
-    return (
-        found.actual_is("55000")
-        and found.step_matches("ON CONFLICT DO NOTHING")
-        and found.uses("DEFERRABLE")
-    )
-
-
-@rule("design/schedules.md", "LOCK NOWAIT of a weaker mode than the transaction holds")
-def nowait_behind_a_waiter(found: Finding, _: Stage) -> bool:
-    if not found.step_matches(r"LOCK \S+ .*NOWAIT") or not found.actual_succeeds():
-        return False
-    step = found.difference.step
-    return any(step.connection in wait.blockers for wait in found.trace.events[-1].waits.values())
-
-
-@rule("design/schedules.md", "A statement on a partition locks its parent there")
-def partition_locks_its_parent(found: Finding, _: Stage) -> bool:
-    on_partition = r"^(?!.*PARTITION).*\bt[12]\b"
-    return found.only_postgres_waits("relation") and either_side(found, on_partition, DDL)
-
-
-@rule("design/schedules.md", "PostgreSQL's own XX000")
-def internal_error_of_postgres(found: Finding, _: Stage) -> bool:
-    return (
-        found.expected_is("XX000")
-        and not found.actual_is("XX000", "40001")
-        and found.difference.actual is not None
-    )
-
-
-def takes_snapshot(trace: reference.Trace, step: Step) -> bool:
-    before = trace.transaction(step)[:-1]
-    return all(each.matches("^(BEGIN|SAVEPOINT|RELEASE|ROLLBACK TO|LOCK|SET)") for each in before)
-
-
-def equals_late_start(found: Finding, postgres: Stage, lock_types: tuple[str, ...]) -> bool:
-    """Returns whether Borealis answered as PostgreSQL does if waiters start after their waits.
-
-    That concerns the `read committed` statements that waited for one of `lock_types`,
-    and at other levels a transaction's first statement if it waited for a table."""
-    trace, last = found.trace, found.difference.step
-    answers = trace.answers()
-    waited = {
-        step
-        for event in found.reference.events[: len(trace.events) - bool(last)]
-        for step, wait in event.waits.items()
-        if wait.lock_type in lock_types
-        and (
-            trace.isolation(step) == "read committed"
-            or (wait.lock_type == "relation" and takes_snapshot(trace, step))
-        )
-    }
-    ended = {
-        step for step in waited & answers.keys() if answers[step].outcome not in ("57014", "40P01")
-    }
-    still_waiting = [last] if last in waited and last not in answers else []
-    if not (late := ended.union(still_waiting)):
-        return False
-    steps: list[Step] = []
-    for event in trace.events:
-        steps += [] if event.step in late else [event.step]
-        steps += [step for step in event.answers if step in late]
-    other = reference.record(
-        postgres, dataclasses.replace(trace.schedule, steps=(*steps, *still_waiting))
-    )
-    if found.wait() and (last in other.waits()) == (last in answers):
-        return False
-    comparison, expected = Comparison(), other.answers()
-    if any(
-        step not in expected or comparison.of_answers(expected[step], answer)
-        for step, answer in answers.items()
-    ):
-        return False
-    return not trace.final or not any(comparison.of_states(other.final, trace.final))
-
-
 @rule("applications/locks.md", "it runs again on a newer snapshot")
-def statement_runs_again(found: Finding, postgres: Stage) -> bool:
-    return equals_late_start(found, postgres, ROW_LOCK_TYPES)
+def statement_runs_again(found: Finding, player: Player) -> bool:
+    return equals_late_start(found, player, ROW_LOCK_TYPES)
 
 
-@rule("applications/locks.md", "It then sees what the holder has committed")
-def newer_snapshot_after_a_table_lock(found: Finding, postgres: Stage) -> bool:
+@rule("applications/locks.md", "it sees what the holder has committed")
+def newer_snapshot_after_a_table_lock(found: Finding, player: Player) -> bool:
     differs_in_rows = found.difference.symptom in (
         Symptom.RESULT,
         Symptom.STATE,
     ) or found.expected_is("40001")
-    return differs_in_rows and equals_late_start(found, postgres, (*ROW_LOCK_TYPES, "relation"))
+    return differs_in_rows and equals_late_start(found, player, (*ROW_LOCK_TYPES, "relation"))

@@ -9,6 +9,7 @@ from .script import Protocol, Schedule, Step
 from .stage import Event, Stage, Wait, has_cycle
 
 ROW_LOCK_TYPES = ("transactionid", "tuple")
+GIVES_UP_NAME = r"^DROP TABLE t\b|^ALTER TABLE \S+ (RENAME TO|SET SCHEMA)"
 PLAIN_READ = r"^(SELECT|TABLE|COPY \()(?!.*(\bFOR\b|\bINTO\b|nextval|advisory|\bdo_\w+\())"
 
 
@@ -54,13 +55,20 @@ class Trace:
         return next((level.lower() for level in levels if first.matches(level)), "read committed")
 
 
-def may_race(waits: dict[Step, Wait]) -> bool:
+def may_race(waits: dict[Step, Wait], trace: Trace) -> bool:
     """Returns whether two waiters could be woken together, and then affect each other."""
+    latest = {event.step.connection: event.step for event in trace.events}
+    holders = {name for wait in waits.values() for name in wait.blockers}
+    name_passes_on = len(waits) > 1 and any(
+        step.matches(GIVES_UP_NAME) for name in holders for step in trace.transaction(latest[name])
+    )
 
     def queues_behind(step: Step, other: Step) -> bool:
-        # Waiters for a row compete again for its new version.
+        # Waiters compete again for a row's new version, and for the table that has got the name.
         return (
-            other.connection in waits[step].blockers and waits[step].lock_type not in ROW_LOCK_TYPES
+            other.connection in waits[step].blockers
+            and waits[step].lock_type not in ROW_LOCK_TYPES
+            and not name_passes_on
         )
 
     return has_cycle(waits) or not all(
@@ -76,7 +84,7 @@ def next_step(stage: Stage, remaining: list[Step], trace: Trace) -> Step | None:
     waits = trace.events[-1].waits if trace.events else {}
     waiting = {step.connection for step in waits}
     latest = next((event.step for event in reversed(trace.events) if event.step in waits), None)
-    if latest and may_race(waits):
+    if latest and may_race(waits, trace):
         cancel = Step(latest.connection, "", Protocol.CANCEL)
         return remaining.pop(0) if remaining and remaining[0].text() == cancel.text() else cancel
     for step in list(remaining):

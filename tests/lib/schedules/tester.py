@@ -38,7 +38,18 @@ class Tester:
         self.findings: dict[str, list[Finding]] = {}  # by kind
 
     def check(self, schedule: Schedule) -> Finding | None:
-        """Returns the first difference. Later ones would only follow from it."""
+        """Returns the first difference, and counts the schedule's steps and waits."""
+        trace, finding = self._play(schedule)
+        self.counts.update(
+            steps=len(trace.events), waits=len(trace.waits()), agreed=int(finding is None)
+        )
+        return finding
+
+    def difference(self, schedule: Schedule) -> Finding | None:
+        return self._play(schedule)[1]
+
+    def _play(self, schedule: Schedule) -> tuple[reference.Trace, Finding | None]:
+        """Stops at the first difference. Later ones would only follow from it."""
         expected = reference.record(self.theirs, schedule)
         trace = reference.Trace(schedule)
         try:
@@ -47,10 +58,7 @@ class Tester:
             self.ours.release()
         except (Hang, ConnectionLost, OSError, PgError) as error:
             difference = self._recover(error)
-        self.counts.update(
-            steps=len(trace.events), waits=len(trace.waits()), agreed=int(difference is None)
-        )
-        return Finding(difference, expected, trace) if difference else None
+        return trace, Finding(difference, expected, trace) if difference else None
 
     def _recover(self, error: Exception) -> Difference:
         """Tells a crash from a hang, and starts the processes again."""
@@ -96,7 +104,7 @@ class Tester:
             self.counts["schedules"] += 1
             if not (finding := self.check(schedule)):
                 continue
-            if rule := listed.rule_for(finding, self.theirs):
+            if rule := listed.rule_for(finding, self):
                 self.listed[rule.name] += 1
             else:
                 self.findings.setdefault(finding.kind, []).append(finding)
@@ -104,8 +112,8 @@ class Tester:
     def shrunk(self, finding: Finding, seconds: float) -> Finding:
         def check(candidate: Schedule) -> Finding | None:
             with contextlib.suppress(reference.InvalidSetup):
-                found = self.check(candidate)
-                if found and found.kind == finding.kind and not listed.rule_for(found, self.theirs):
+                found = self.difference(candidate)
+                if found and found.kind == finding.kind and not listed.rule_for(found, self):
                     return found
             return None
 
