@@ -54,14 +54,23 @@ def partition_locks_its_parent(found: Finding, _: Player) -> bool:
 
 
 @rule("design/schedules.md", "The lock on a sequence outlasts ROLLBACK TO there")
-def sequence_lock_outlasts_savepoint(found: Finding, _: Player) -> bool:
-    return (
-        found.only_postgres_waits("relation")
-        and either_side(found, "^ALTER SEQUENCE", "")
-        and (
-            any_matches(found.blocking_steps(), "^SAVEPOINT|do_upsert|do_put|^DO .*EXCEPTION")
-        )
+def wait_outlasts_savepoint(found: Finding, _: Player) -> bool:
+    outlasts = found.only_postgres_waits("virtualxid") or (
+        found.only_postgres_waits("relation") and either_side(found, "^ALTER SEQUENCE", "")
     )
+    return outlasts and any_matches(
+        found.blocking_steps(), "^SAVEPOINT|do_upsert|do_put|^DO .*EXCEPTION"
+    )
+
+
+@rule("design/schedules.md", "although its key is null or unchanged")
+def unchanged_key_locks_its_table(found: Finding, _: Player) -> bool:
+    if not (found.only_postgres_waits("relation") and found.uses("REFERENCES")):
+        return False
+    # PostgreSQL checks the key again if the transaction has written the row before.
+    steps = [*found.own_steps(), *found.blocking_steps()]
+    writes = [step for step in steps if step.matches(r"\b(UPDATE|INTO|COPY|DELETE FROM) c\b")]
+    return len(writes) > 1 and any_matches(writes[1:], "UPDATE") and either_side(found, "", DDL)
 
 
 @rule("design/schedules.md", "locks a row FOR UPDATE there if it assigns a key column")

@@ -1,6 +1,7 @@
 """Sends a step without waiting for it, and turns the server's messages into an Answer."""
 
 import dataclasses
+import itertools
 import re
 import struct
 import zlib
@@ -39,8 +40,9 @@ def answer_of(result: Result, ordered: bool, notices: tuple[str, ...] = ()) -> A
     columns = [f"{name}:{oid if oid < FIRST_USER_OID else 'user'}" for name, oid in result.columns]
     rows = [tuple("NULL" if value is None else value for value in row) for row in result.rows]
     rows += [(line,) for line in result.copy.decode().splitlines()]
-    if not ordered:
-        rows.sort()
+    # Ordered queries sort by their first column, whose values may repeat once the key has changed.
+    groups = itertools.groupby(rows, key=lambda row: row[:1] if ordered else ())
+    rows = [row for _, ties in groups for row in sorted(ties)]
     return Answer(result.tag or "suspended", tuple(columns), tuple(rows), notices)
 
 

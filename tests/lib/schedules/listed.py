@@ -183,7 +183,7 @@ def objects_are_locked(found: Finding, _: Player) -> bool:
     return found.only_borealis_waits("relation") and either_side(found, CHANGES_OBJECT, DDL)
 
 
-@rule("applications/locks.md", "may find that out before a wait where PostgreSQL does after it")
+@rule("applications/locks.md", "may find that out before a lock where PostgreSQL does after it")
 def fails_before_or_after_a_wait(found: Finding, _: Player) -> bool:
     step, answer = found.difference.step, found.difference.expected or found.difference.actual
     if found.only_borealis_waits("tuple"):
@@ -193,7 +193,12 @@ def fails_before_or_after_a_wait(found: Finding, _: Player) -> bool:
         return found.step_matches("^(ALTER TABLE|CREATE) .*UNIQUE") and found.actual_is("23505")
     if not (found.only_borealis_waits("relation") or found.only_postgres_waits("relation")):
         return False
-    skipped = found.step_matches("IF NOT EXISTS") and str(answer) == "CREATE TABLE AS"
+    answers = found.trace.answers()
+    skipped = any(
+        each.matches("IF NOT EXISTS dup AS .* FROM v") and str(answers.get(each)) == "CREATE TABLE AS"
+        for each in found.blocking_steps()
+    )
+    skipped |= found.step_matches("IF NOT EXISTS") and str(answer) == "CREATE TABLE AS"
     # None of these is the outcome of a wait. A query must not fail by a definition before its lock.
     refused = answer.outcome.startswith(("42", "2BP", "0A", "23503"))
     return skipped or (
@@ -212,11 +217,14 @@ def waiter_holds_other_locks(found: Finding, player: Player) -> bool:
     # Otherwise each waiter needs one lock, and a difference is a fault of the queue.
     several = found.uses(
         r"PARTITION|REFERENCES|INHERIT|: (GRANT|REVOKE|REINDEX|(CREATE|ALTER) (UNIQUE )?INDEX)"
-        "|DROP TABLE t|RENAME TO"
+        "|IF NOT EXISTS dup AS .* FROM v"
     ) or any_matches(
-        waiters, rf"{WRITES}|{LOCKS_ROWS}|^(DROP TRIGGER|ANALYZE|REINDEX)|_rows\(|\b[vwm]\b"
+        waiters, rf"{WRITES}|{LOCKS_ROWS}|^(DROP TRIGGER|REINDEX)|\b[vwm]\b"
     )
-    return several and replays.without_waiters(found, player) is None
+    if not several:
+        return False
+    other = replays.without_waiters(found, player)
+    return other is None or (not other.wait() and rule_for(other, player) is not None)
 
 
 @rule("applications/differences.md", "computes and locks its rows at DECLARE")
@@ -291,8 +299,10 @@ def another_violation(found: Finding, _: Player) -> bool:
     violations = ("23502", "23503", "23505", "23514", "44000")
     step = found.difference.step
     several_rows = step is not None and re.search(SEVERAL_ROWS, step.text()) is not None
-    if found.step_matches(DDL) and (found.expected_is("55006") or found.actual_is("55006")):
-        return found.expected_is("42703", "42P07") or found.actual_is("42703", "42P07")
+    for first, *others in (("55006", "42703", "42P07"), ("0A000", "42P07"), ("42P17", "42804")):
+        if found.step_matches(DDL) and (found.expected_is(first) or found.actual_is(first)):
+            if found.expected_is(*others) or found.actual_is(*others):
+                return True
     if found.actual_is("23514") and "moving row" in str(found.difference.expected):
         return True
     return several_rows and found.expected_is(*violations) and found.actual_is(*violations)

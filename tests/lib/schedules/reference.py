@@ -10,6 +10,8 @@ from .stage import Event, Stage, Wait, has_cycle
 
 ROW_LOCK_TYPES = ("transactionid", "tuple")
 GIVES_UP_NAME = r"^DROP TABLE t\b|^ALTER TABLE \S+ (RENAME TO|SET SCHEMA)"
+# PostgreSQL gives the first lock of these up again, so the next waiter overtakes them.
+LOCKS_BRIEFLY = r"^ANALYZE|do_rowtype|_rows\("
 PLAIN_READ = r"^(SELECT|TABLE|COPY \()(?!.*(\bFOR\b|\bINTO\b|nextval|advisory|\bdo_\w+\())"
 
 
@@ -69,6 +71,7 @@ def may_race(waits: dict[Step, Wait], trace: Trace) -> bool:
             other.connection in waits[step].blockers
             and waits[step].lock_type not in ROW_LOCK_TYPES
             and not name_passes_on
+            and not other.matches(LOCKS_BRIEFLY)
         )
 
     return has_cycle(waits) or not all(
