@@ -252,9 +252,9 @@ SqlStatus RefreshView(Context& c, const parser::RefreshViewStmt& statement) {
   // one. So its tables are locked first, and the statement starts over if a name has passed on.
   const parser::Statement& query = *(*parsed)[0].statement;
   const auto is_about_names = [](const SqlStatus& s) { return s.sqlstate().starts_with("42"); };
-  const SqlStatus locked = c.At(-1, c.host().DescribeQuery(query, text).status());
+  SqlStatus locked = c.At(-1, c.host().DescribeQuery(query, text).status());
   if (!locked.ok() && !is_about_names(locked)) return locked;  // The owner's names decide.
-  const SqlStatus loaded = c.At(-1, LoadQuery(c, view, query, text).status());
+  SqlStatus loaded = c.At(-1, LoadQuery(c, view, query, text).status());
   if (!loaded.ok() && !is_about_names(loaded)) return loaded;
   SQL_RETURN_IF_ERROR(c.Refresh());
   return catalog::ViewQueryText(view.view.sql, c.catalog()) == text
