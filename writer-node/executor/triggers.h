@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "writer-node/binder/table_rules.h"
 #include "writer-node/executor/deferred_triggers.h"
 #include "writer-node/executor/spool.h"
 #include "writer-node/executor/state.h"
