@@ -6,7 +6,7 @@ import itertools
 from . import state
 from .client import Answer
 from .script import Protocol, Schedule, Step
-from .stage import Event, Stage, Wait, has_cycle
+from .stage import Event, Hang, Stage, Wait, has_cycle
 
 ROW_LOCK_TYPES = ("transactionid", "tuple")
 GIVES_UP_NAME = r"^DROP TABLE t\b|^ALTER TABLE \S+ (RENAME TO|SET SCHEMA)"
@@ -115,16 +115,23 @@ def closes_deadlock(event: Event) -> bool:
     return event.step in event.waits and has_cycle(event.waits) and not mixed
 
 
-def record(stage: Stage, schedule: Schedule) -> Trace:
-    """Plays the schedule to its end: open blocks are committed and endless waits cancelled."""
+def record(stage: Stage, schedule: Schedule, spared: frozenset[int] = frozenset()) -> Trace:
+    """Plays the schedule to its end: open blocks are committed and endless waits cancelled.
+
+    The steps at the positions `spared` are cancelled even if they seem to close a deadlock."""
     if (answer := stage.set_up(schedule.setup)).error:
         raise InvalidSetup(f"{schedule.name}: {answer}")
     trace, remaining = Trace(schedule), list(schedule.steps)
     while step := next_step(stage, remaining, trace):
         event = stage.play(step)
-        if closes_deadlock(event) and not step.victim:
+        position = len(trace.events)
+        if closes_deadlock(event) and not step.victim and position not in spared:
             steps = (*trace.played().steps, dataclasses.replace(step, victim=True), *remaining)
-            return record(stage, dataclasses.replace(schedule, steps=steps))
+            try:
+                return record(stage, dataclasses.replace(schedule, steps=steps), spared)
+            except Hang:
+                # PostgreSQL looks for a deadlock only once, and that has not ended the step.
+                return record(stage, schedule, spared | {position})
         trace.events.append(event)
     trace.final = state.read(stage, schedule)
     return trace
