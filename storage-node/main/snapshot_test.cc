@@ -480,18 +480,24 @@ uint64_t BeginScrub(const TestCluster& cluster, int member) {
   return begun.ok() ? begun->pass() : 0;
 }
 
+// Returns the sizes of the store's tables by their paths.
+std::map<std::string, uintmax_t> TablesOf(const TestCluster& cluster, int member) {
+  std::map<std::string, uintmax_t> tables;
+  const std::string store = cluster.folder() + "/" + std::to_string(member) + "/store";
+  for (const auto& file : std::filesystem::directory_iterator(store)) {
+    std::error_code gone;
+    if (file.path().extension() == ".sst") tables[file.path()] = file.file_size(gone);
+  }
+  return tables;
+}
+
 // Nothing is flushed or compacted any more: its tables, with their sizes, stay the same for a
 // while.
 bool StoreIsQuiet(const TestCluster& cluster, int member) {
   std::map<std::string, uintmax_t> before;
   auto since = Now();
   return Await(60, [&] {
-    std::map<std::string, uintmax_t> now;
-    const std::string store = cluster.folder() + "/" + std::to_string(member) + "/store";
-    for (const auto& file : std::filesystem::directory_iterator(store)) {
-      std::error_code gone;
-      if (file.path().extension() == ".sst") now[file.path()] = file.file_size(gone);
-    }
+    std::map<std::string, uintmax_t> now = TablesOf(cluster, member);
     if (now != before) since = Now();
     before = std::move(now);
     return Now() - since > std::chrono::seconds(2);
@@ -510,13 +516,18 @@ TEST(RepairTest, TheScrubberFindsDamageBeforeAnybodyElse) {
   load.Stop();
   const int member = OtherThan(cluster.Leader());
   ASSERT_TRUE(Await(20, [&] { return CaughtUp(cluster, member, cluster.Leader()); }));
+  ASSERT_TRUE(StoreIsQuiet(cluster, member));
+  // How much of the load is in tables by now depends on when the member saved its state.
+  uintmax_t largest_table = 0;
+  for (const auto& [path, bytes] : TablesOf(cluster, member))
+    largest_table = std::max(largest_table, bytes);
+  ASSERT_GT(largest_table, 0u);
   uint64_t pass = BeginScrub(cluster, member);
   ASSERT_TRUE(Await(30, [&] { return ScrubOf(cluster, member).finished_pass() >= pass; }));
   EXPECT_EQ(ScrubOf(cluster, member).repaired_pass(), 0u);
   EXPECT_EQ(ScrubOf(cluster, member).log_damage(), "");
-  EXPECT_GT(ScrubOf(cluster, member).read_bytes(), 3u << 20);
+  EXPECT_GT(ScrubOf(cluster, member).read_bytes(), largest_table);
 
-  ASSERT_TRUE(StoreIsQuiet(cluster, member));
   Damage(cluster, member, ".sst");
   pass = BeginScrub(cluster, member);
   EXPECT_EQ(cluster.WaitForExit(member, 60), 78);
