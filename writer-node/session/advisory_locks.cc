@@ -62,7 +62,9 @@ SqlResult<bool> AdvisoryLocks::Lock(const sql::AdvisoryLock& lock,
   request.mode = lock.shared ? wire::LockMode::kShared : wire::LockMode::kExclusive;
   request.wait = lock.wait;
   Result<Storage::LockAnswer> answer = Cancelled("");
+  waiting_ = true;
   const SqlStatus interrupted = run([&] { answer = storage_->AcquireLock(request, quorum_wait); });
+  waiting_ = false;
   const bool is_held = answer.ok() && answer->state == wire::LockState::kHeld;
   if (!interrupted.ok()) {
     if (is_held) Release({answer->lock}, /*wait=*/false);  // granted in the same moment

@@ -56,6 +56,7 @@ class AdvisoryLocks {
   // The running statement has asked for a lock: it must not be run again unseen, as what it took
   // for the session outlives it.
   bool used_by_statement() const { return used_; }
+  bool waiting() const { return waiting_; }
   void BeginStatement() { used_ = false; }
 
  private:
@@ -81,6 +82,7 @@ class AdvisoryLocks {
   std::map<Name, Held> held_;
   std::vector<Name> of_transaction_;  // in the order they were taken; one may stand there twice
   bool used_ = false;
+  bool waiting_ = false;
 };
 
 }  // namespace borealis::session

@@ -24,6 +24,7 @@ enum class PeerTopic : uint8_t {
   kExportedSnapshot = 6,
   kIndexBuilds = 7,
   kSlotUsers = 8,
+  kClients = 9,
   kLocks = 16,
   kConflicts = 17,
 };
