@@ -41,6 +41,16 @@ int OnVerify(int ok, X509_STORE_CTX* check) {
   return 0;
 }
 
+int OnVerifyClient(int ok, X509_STORE_CTX* check) {
+  if (ok == 1) return 1;
+  const auto* ssl =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  static_cast<VerifyNote*>(SSL_get_app_data(ssl))->problem =
+      DescribeVerifyError(X509_STORE_CTX_get_error(check), X509_STORE_CTX_get_current_cert(check),
+                          "the CA for clients");
+  return 0;
+}
+
 Status UseCertificate(SSL_CTX* context, const std::string& pem, const std::string& path) {
   const pki::BioPtr in(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
   const pki::X509Ptr own(PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr));
@@ -112,6 +122,12 @@ Result<SSL_CTX*> MakeContext(const ContextOptions& options) {
   if (!options.mutual) {
     // SQL clients are many and mostly idle, and OpenSSL's two buffers take 34 KiB for each.
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
+    if (options.files->ca.empty()) return made.release();
+    // A client may show no certificate. One that it shows must be good, as in PostgreSQL.
+    RETURN_IF_ERROR(UseCa(context, material.ca_pem, options.files->ca));
+    SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, OnVerifyClient);
+    SSL_CTX_set_verify_depth(context, kChainDepthMax);
     return made.release();
   }
   RETURN_IF_ERROR(UseCa(context, material.ca_pem, options.files->ca));

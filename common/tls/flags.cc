@@ -41,7 +41,10 @@ Flags RegisterClientFlags(config::Registry& registry, const Flags& cluster) {
           registry.String(Named("client-tls-cert", "In place of --client-tls-dir's tls.crt."), ""),
       .key =
           registry.String(Named("client-tls-key", "In place of --client-tls-dir's tls.key."), ""),
-      .ca = cluster.ca,  // not used
+      .ca = registry.String(
+          Named("client-tls-ca",
+                "File with the CAs of SQL clients' certificates; empty: none is asked for."),
+          ""),
       .reload = cluster.reload,
   };
 }
@@ -72,13 +75,16 @@ Result<std::shared_ptr<Credentials>> LoadFromFlags(const Flags& flags, Purpose p
   if (!flags.directory.get().empty() && given > 0) {
     return InvalidArgument(directory_flag + " stands for " + names + ": give one or the other");
   }
-  if (flags.directory.get().empty() && given == 0) return std::shared_ptr<Credentials>();
+  if (flags.directory.get().empty() && given == 0) {
+    if (with_ca || flags.ca.get().empty()) return std::shared_ptr<Credentials>();
+    return InvalidArgument(FlagOf(flags.ca) + " needs a certificate: " + directory_flag);
+  }
   if (flags.directory.get().empty() && given < explicit_flags.size()) {
     return InvalidArgument(names + " belong together, or give " + directory_flag);
   }
   Files files = given > 0 ? Files{*flags.certificate, *flags.key, with_ca ? *flags.ca : ""}
                           : FilesIn(*flags.directory);
-  if (!with_ca) files.ca.clear();
+  if (!with_ca) files.ca = *flags.ca;
   return Credentials::Load(std::move(files), purpose, env::PosixFileSystem(), env::SystemClock());
 }
 

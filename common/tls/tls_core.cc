@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "common/base/check.h"
+#include "common/pki/common_name.h"
 #include "common/tls/words.h"
 
 namespace borealis::tls {
@@ -138,6 +139,15 @@ Status TlsCore::NotePeer() {
   session_.cipher = SSL_get_cipher_name(ssl_.get());
   has_session_ = true;
   return Status::Ok();
+}
+
+std::optional<std::string> TlsCore::ClientName() const {
+  X509* certificate = SSL_get0_peer_certificate(ssl_.get());
+  if (certificate == nullptr || SSL_is_init_finished(ssl_.get()) != 1 ||
+      SSL_get_verify_result(ssl_.get()) != X509_V_OK) {
+    return std::nullopt;
+  }
+  return pki::CommonNameOf(certificate);
 }
 
 void TlsCore::FinishHandshake(Status status) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,8 @@ class TlsCore : public std::enable_shared_from_this<TlsCore> {
   bool closed() const { return state_ == State::kClosed || below_->closed(); }
   env::Stream& below() { return *below_; }
   const Session* session() const { return has_session_ ? &session_ : nullptr; }
+  // Returns the common name of a SQL client's verified certificate.
+  std::optional<std::string> ClientName() const;
 
   // The BIO's side.
   int Take(char* out, int n);

@@ -1,6 +1,7 @@
 #include "common/tls/tls_stream.h"
 
 #include "common/env/fiber.h"
+#include "common/tls/client_certificate.h"
 #include "common/tls/tls_core.h"
 
 namespace borealis::tls {
@@ -35,6 +36,7 @@ class TlsStream : public env::Stream {
   const std::string& local_address() const override { return core_->below().local_address(); }
 
   const Session* session() const { return core_->session(); }
+  std::optional<std::string> ClientName() const { return core_->ClientName(); }
 
  private:
   const std::shared_ptr<TlsCore> core_;
@@ -67,6 +69,11 @@ void StartClient(std::unique_ptr<env::Stream> below, std::shared_ptr<const Mater
 const Session* SessionOf(env::Stream& stream) {
   const auto* tls = dynamic_cast<const TlsStream*>(&stream);
   return tls == nullptr ? nullptr : tls->session();
+}
+
+std::optional<std::string> ClientCertificateName(env::Stream& stream) {
+  const auto* tls = dynamic_cast<const TlsStream*>(&stream);
+  return tls == nullptr ? std::nullopt : tls->ClientName();
 }
 
 Status FiberUpgrade(std::unique_ptr<env::Stream>* stream, std::shared_ptr<const Material> material,
