@@ -20,6 +20,9 @@ Bytes EncodeOpen(const Open& open) {
     PutString(&out, key);
     PutString(&out, value);
   }
+  if (!open.describes_client) return out;
+  PutU8(&out, open.certificate_name ? 1 : 0);
+  PutString(&out, open.certificate_name.value_or(""));
   return out;
 }
 
@@ -41,6 +44,12 @@ Result<Open> DecodeOpen(ByteView payload) {
     const ByteView key = in.String();
     open.state.emplace_back(key, in.String());
   }
+  open.describes_client = in.left() > 0;
+  if (open.describes_client) {
+    const bool has_certificate = in.U8() != 0;
+    const ByteView name = in.String();
+    if (has_certificate) open.certificate_name = name;
+  }
   if (!in.ok()) return Corruption("the frame that opens a session is truncated");
   return open;
 }
@@ -53,6 +62,7 @@ Bytes EncodeWriterLoad(const WriterLoad& load) {
   PutU32(&out, load.allowance);
   PutU32(&out, load.logins_max);
   PutString(&out, load.zone);
+  PutU8(&out, load.has_rules ? 1 : 0);
   return out;
 }
 
@@ -65,6 +75,7 @@ Result<WriterLoad> DecodeWriterLoad(ByteView payload) {
   load.allowance = in.U32();
   load.logins_max = in.U32();
   load.zone = in.String();
+  load.has_rules = in.left() > 0 && in.U8() != 0;
   if (!in.ok() || state > static_cast<uint8_t>(WriterState::kDraining)) {
     return Corruption("a writer's report of its load is malformed");
   }

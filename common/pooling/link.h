@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,15 +25,18 @@ enum class LinkFrame : uint8_t {
   kClose = 4,   // from a writer: u8 CloseReason
   // From the proxy.
   kOpen = 16,
-  kReceipt = 17,      // the proxy has the stream's last Intent
-  kCancel = 18,       // cancels the stream's statement
-  kCancelByKey = 19,  // u64 cancel key of a client of another proxy; no stream
-  kResolve = 20,      // TxnId; the request id comes back with kResolved
-  kDemand = 21,       // u8: whether requests wait for a session; no stream
+  kReceipt = 17,       // the proxy has the stream's last Intent
+  kCancel = 18,        // cancels the stream's statement
+  kCancelByKey = 19,   // u64 cancel key of a client of another proxy; no stream
+  kResolve = 20,       // TxnId; the request id comes back with kResolved
+  kDemand = 21,        // u8: whether requests wait for a session; no stream
+  kTakesCensus = 22,   // the proxy answers kCensus; no stream. Release 0.2 does not
+  kCensusAnswer = 23,  // census.h
   // From the writer.
   kDataPart = 32,  // more of the same flush follows
   kLoad = 33,      // no stream
   kResolved = 34,  // u8 Fate
+  kCensus = 35,    // CensusQuestion; the request id comes back with kCensusAnswer
 };
 
 // A sender may have so many bytes of a stream under way without credit.
@@ -61,8 +65,13 @@ struct Open {
   std::string client_address;
   std::string user;
 
-  // Of a login.
+  // What connection rules look at. A proxy of release 0.2 does not describe its client: it knows no
+  // certificates, and tells of TLS at the login only.
+  bool describes_client = false;
   bool client_tls = false;
+  std::optional<std::string> certificate_name;  // of the client's verified certificate
+
+  // Of a login.
   Bytes channel_binding;  // the hash of the certificate that the client was shown
 
   // Of a session that resumes.
@@ -90,6 +99,7 @@ struct WriterLoad {
   uint32_t allowance = 0;       // the sessions that this proxy may have there
   uint32_t logins_max = 0;      // the logins that it may have under way
   std::string zone;
+  bool has_rules = false;  // it enforces connection rules
 };
 Bytes EncodeWriterLoad(const WriterLoad& load);
 Result<WriterLoad> DecodeWriterLoad(ByteView payload);

@@ -21,6 +21,8 @@ void FuzzOne(ByteView input) {
 std::vector<Bytes> FuzzSeeds() {
   pooling::Open open;
   open.user = "app";
+  open.describes_client = true;
+  open.certificate_name = "app";
   open.state = {{"t", "token"}, {"pS_1", "statement"}};
   pooling::WriterLoad load;
   load.zone = "a";
@@ -33,6 +35,7 @@ std::vector<Bytes> FuzzSeeds() {
   add(pooling::StateItem{"t", "token"});
   add(pooling::Progress{.messages_read = 3, .block = 1, .pin = "advisory locks"});
   add(pooling::Intent{{Incarnation(2), 7}, false, "answer"});
+  add(pooling::Admission{10, 5});
   return seeds;
 }
 

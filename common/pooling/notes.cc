@@ -5,7 +5,7 @@
 namespace borealis::pooling {
 namespace {
 
-enum NoteKind : uint8_t { kItemNote = 1, kProgressNote = 2, kIntentNote = 3 };
+enum NoteKind : uint8_t { kItemNote = 1, kProgressNote = 2, kIntentNote = 3, kAdmissionNote = 4 };
 
 // Returns where the message's length belongs.
 size_t BeginNote(Bytes* out, NoteKind kind) {
@@ -49,6 +49,13 @@ void AppendNote(Bytes* out, const Intent& intent) {
   EndNote(out, start);
 }
 
+void AppendNote(Bytes* out, const Admission& admission) {
+  const size_t start = BeginNote(out, kAdmissionNote);
+  PutU32(out, admission.role);
+  PutU32(out, admission.database);
+  EndNote(out, start);
+}
+
 Result<Note> DecodeNote(ByteView body) {
   ByteReader in(body);
   Note note;
@@ -71,6 +78,10 @@ Result<Note> DecodeNote(ByteView body) {
     intent.txn = TakeTxnId(&in);
     intent.after_commit = in.U8() != 0;
     intent.answer = in.String();
+  } else if (kind == kAdmissionNote) {
+    Admission& admission = note.emplace<Admission>();
+    admission.role = in.U32();
+    admission.database = in.U32();
   }
   if (!in.ok()) return Corruption("a session's note is truncated");
   return note;

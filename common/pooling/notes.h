@@ -42,13 +42,20 @@ struct Intent {
   ByteView answer;
 };
 
+// Whose connection limits the client counts against, by OID.
+struct Admission {
+  uint32_t role = 0;
+  uint32_t database = 0;
+};
+
 // std::monostate stands for a note of a later release, which is skipped.
-using Note = std::variant<std::monostate, StateItem, Progress, Intent>;
+using Note = std::variant<std::monostate, StateItem, Progress, Intent, Admission>;
 
 // Each appends a whole message.
 void AppendNote(Bytes* out, const StateItem& item);
 void AppendNote(Bytes* out, const Progress& progress);
 void AppendNote(Bytes* out, const Intent& intent);
+void AppendNote(Bytes* out, const Admission& admission);
 // Takes the message without its type and length.
 Result<Note> DecodeNote(ByteView body);
 

@@ -113,6 +113,8 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   const tls::Flags client_tls_flags = tls::RegisterClientFlags(r, tls_flags);
   const auto client_tls = r.Enum({"client-tls", "Whether SQL clients may come without TLS."},
                                  "allow", {"allow", "require"});
+  const auto requires_rules =
+      r.Bool({"require-connection-rules", "Uses only writers that have connection rules."}, false);
   config::ParseCommandLineOrExit(r, argc, argv);
 
   Flags flags;
@@ -127,6 +129,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   flags.pool.clients_max = ClientsWithinFileLimit(static_cast<size_t>(*clients));
   flags.pool.waiting_max = static_cast<size_t>(*waiting);
   flags.pool.wait_timeout = *wait_timeout;
+  flags.pool.requires_rules = *requires_rules;
   flags.entrance.connections_max = flags.pool.clients_max + kSpareConnections;
   flags.entrance.tls_required = *client_tls == "require";
   flags.listen = *listen;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/tls/client_certificate.h"
 #include "proxy/pool/pool.h"
 
 namespace borealis::proxy {
@@ -25,8 +26,10 @@ Client::Client(Pool* pool, Arrival arrival, Bytes id, SharedValues* shared)
       id_(std::move(id)),
       user_(UserOfStartup(arrival.startup_packet)),
       read_only_(arrival.read_only),
-      login_(std::make_unique<Login>(Login{arrival.tls, std::move(arrival.channel_binding),
-                                           std::move(arrival.startup_packet)})),
+      tls_(arrival.tls),
+      certificate_name_(tls::ClientCertificateName(*stream_)),
+      login_(std::make_unique<Login>(
+          Login{std::move(arrival.channel_binding), std::move(arrival.startup_packet)})),
       conversation_(shared) {
   conversation_.Receive(arrival.early_input);
 }
@@ -45,6 +48,9 @@ void Client::Open() {
   open.client_id = id_;
   open.client_address = stream_->peer_address();
   open.user = user_;
+  open.describes_client = true;
+  open.client_tls = tls_;
+  open.certificate_name = certificate_name_;
   credit_ = pooling::kWindowBytes;
   uncredited_ = 0;
   if (login_ == nullptr) {
@@ -55,7 +61,6 @@ void Client::Open() {
     phase_ = Phase::kResuming;
     return place_.link->Send(pooling::LinkFrame::kOpen, place_.stream, pooling::EncodeOpen(open));
   }
-  open.client_tls = login_->tls;
   open.channel_binding = login_->channel_binding;
   phase_ = Phase::kAttached;
   credit_ -= login_->startup_packet.size();

@@ -66,7 +66,6 @@ class Client : public std::enable_shared_from_this<Client> {
  private:
   enum class Phase : uint8_t { kDetached, kWaiting, kResuming, kAttached, kResolving, kClosed };
   struct Login {
-    bool tls = false;
     Bytes channel_binding;
     Bytes startup_packet;
   };
@@ -86,6 +85,8 @@ class Client : public std::enable_shared_from_this<Client> {
   const Bytes id_;
   const std::string user_;
   const bool read_only_;
+  const bool tls_;
+  const std::optional<std::string> certificate_name_;
   std::unique_ptr<Login> login_;  // null once it has logged in
   Conversation conversation_;
   Phase phase_ = Phase::kDetached;

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/pooling/census.h"
+
 namespace borealis::proxy {
 namespace {
 
@@ -18,6 +20,7 @@ Pool::Pool(env::Network& network, env::Random& random, PoolOptions options, obs:
     : loop_(network.loop()),
       random_(random),
       options_(std::move(options)),
+      logger_(logger),
       registry_(registry),
       metrics_(registry),
       writers_(network, options_.writers, this, logger) {
@@ -173,13 +176,33 @@ void Pool::OnLinkFrame(WriterLink& link, pooling::LinkFrame type, uint64_t id, B
   if (type == pooling::LinkFrame::kResolved) {
     return Answer(id, static_cast<pooling::Fate>(ByteReader(payload).U8()));
   }
-  if (type == pooling::LinkFrame::kLoad) {
-    Result<pooling::WriterLoad> load = pooling::DecodeWriterLoad(payload);
-    link.load = load.ok() ? *std::move(load) : pooling::WriterLoad();
-    return OnLoad(link);
+  if (type == pooling::LinkFrame::kLoad) return TakeLoad(link, payload);
+  if (type == pooling::LinkFrame::kCensus) {
+    return link.Send(pooling::LinkFrame::kCensusAnswer, id, Census(payload));
   }
   const auto found = link.clients.find(id);
   if (found != link.clients.end()) found->second->OnFrame(type, payload);
+}
+
+void Pool::TakeLoad(WriterLink& link, ByteView payload) {
+  if (!std::exchange(link.told_census, true)) link.Send(pooling::LinkFrame::kTakesCensus, 0);
+  Result<pooling::WriterLoad> load = pooling::DecodeWriterLoad(payload);
+  link.load = load.ok() ? *std::move(load) : pooling::WriterLoad();
+  if (options_.requires_rules && link.serving() && !link.load.has_rules) {
+    logger_.Warning("a writer is not used, as it has no connection rules",
+                    {{"writer", link.channel->peer().name}});
+    link.load.state = pooling::WriterState::kUnready;
+  }
+  OnLoad(link);
+}
+
+Bytes Pool::Census(ByteView question) const {
+  const pooling::CensusQuestion asked = pooling::DecodeCensusQuestion(question);
+  Bytes answer;
+  for (const auto& [key, client] : by_cancel_key_) {
+    if (asked.Covers(client->conversation().admission())) PutU64(&answer, key);
+  }
+  return answer;
 }
 
 void Pool::OnLinkLost(WriterLink& link) {

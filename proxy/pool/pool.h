@@ -28,6 +28,7 @@ struct PoolOptions {
   size_t clients_max = 0;
   size_t waiting_max = 0;
   env::Duration wait_timeout{};
+  bool requires_rules = false;  // writers without connection rules get no sessions
 };
 
 class Pool final : private WriterSet::Observer {
@@ -77,6 +78,8 @@ class Pool final : private WriterSet::Observer {
   void OnLinkFrame(WriterLink& link, pooling::LinkFrame type, uint64_t id,
                    ByteView payload) override;
   void OnLinkLost(WriterLink& link) override;
+  void TakeLoad(WriterLink& link, ByteView payload);
+  Bytes Census(ByteView question) const;
   void Tick();
   void Ask(uint64_t id, Question* question);
   void AskQuestions();
@@ -106,6 +109,7 @@ class Pool final : private WriterSet::Observer {
   env::Loop& loop_;
   env::Random& random_;
   const PoolOptions options_;
+  const obs::Logger logger_;
   obs::Registry& registry_;
   Metrics metrics_;
   std::vector<uint64_t> gauges_;

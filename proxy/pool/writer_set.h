@@ -40,6 +40,7 @@ struct WriterLink {
   std::list<Client*> idle;                        // that can move; least recently used first
   size_t to_shed = 0;                             // sessions that leave when they are next idle
   bool told_demand = false;
+  bool told_census = false;
 };
 
 class WriterSet final : private rpc::ChannelHandler {

@@ -78,6 +78,8 @@ Status Conversation::ApplyNote(ByteView body) {
     request_.committed = request_.committed || intent->after_commit;
     commit_ = PendingCommit{intent->txn, Bytes(intent->answer)};
     receipt_due_ = true;
+  } else if (const auto* admission = std::get_if<pooling::Admission>(&note)) {
+    admission_ = *admission;
   }
   return Status::Ok();
 }

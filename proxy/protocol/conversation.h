@@ -73,6 +73,7 @@ class Conversation {
   bool must_leave() const { return must_leave_; }
   bool ended() const { return ended_; }
   uint64_t cancel_key() const { return cancel_key_; }
+  const pooling::Admission& admission() const { return admission_; }
 
  private:
   struct Request {
@@ -136,6 +137,7 @@ class Conversation {
   uint8_t block_ = 0;  // Progress::block
   bool block_failed_ = false;
   uint64_t cancel_key_ = 0;
+  pooling::Admission admission_;
   bool logged_in_ = false;
   bool ended_ = false;
 };
