@@ -103,6 +103,9 @@ class Locker {
   Version catalog_version() const { return client_->catalog_version(); }
   env::Duration waited() const { return waited_; }
   bool waiting() const { return wakeup_ != nullptr; }
+  // Says whether the transaction is asking this writer's own lock table instead of the leader.
+  void set_waits_locally(bool waits) { waits_locally_ = waits; }
+  bool waits_locally() const { return waits_locally_; }
 
  private:
   struct Table {
@@ -145,6 +148,7 @@ class Locker {
   Version committed_;
   bool complete_ = true;  // every row that was accessed has a lock of its own
   bool cancelled_ = false;
+  bool waits_locally_ = false;
   env::FiberEvent* wakeup_ = nullptr;  // while it waits
   env::Duration waited_{};
 };

@@ -71,7 +71,7 @@ env::Duration Txn::lock_wait() const {
 }
 
 bool Txn::waits_for_lock() const {
-  return locker_ != nullptr && locker_->waiting();
+  return locker_ != nullptr && (locker_->waiting() || locker_->waits_locally());
 }
 
 Status Txn::StaleStatement() {

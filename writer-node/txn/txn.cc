@@ -411,8 +411,10 @@ Result<bool> Txn::Lock(ByteView key, AccessKind mode, WaitPolicy policy) {
     MakeOthersLocksExplicit(key);
     const env::Duration waited = lock_wait();
     LockTable::Released released;
+    if (locker_ != nullptr) locker_->set_waits_locally(true);
     const auto outcome =
         locks.Acquire(owner_.get(), key, mode, policy, options_.lock_timeout, &released);
+    if (locker_ != nullptr) locker_->set_waits_locally(false);
     switch (outcome) {
       case LockTable::Outcome::kGranted:
         break;
