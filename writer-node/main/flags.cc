@@ -15,6 +15,7 @@ namespace borealis::writer_main {
 namespace {
 
 constexpr size_t kPasswordBytesMax = 1024;
+constexpr size_t kRulesBytesMax = 1 << 20;
 constexpr int64_t kLoopsMax = 64;
 constexpr const char* kDefaultTempDirectory = "/tmp";
 
@@ -158,6 +159,41 @@ SlotFlags RegisterSlotFlags(config::Registry& registry) {
                         static_cast<int64_t>(defaults.keep_bytes_max), 1 << 20, int64_t{1} << 40)};
 }
 
+struct RuleFlags {
+  config::Param<std::string> text, file;
+};
+
+RuleFlags RegisterRuleFlags(config::Registry& registry) {
+  return {
+      registry.String(
+          Named("connection-rules",
+                "Lines of a pg_hba.conf; empty: every role may log in with its password."),
+          "", kRulesBytesMax),
+      registry.String(Named("connection-rules-file", "File with them, read at the start."), "")};
+}
+
+// Requires that the flags for TLS have been read.
+void UseConnectionRules(const RuleFlags& given, Flags* flags) {
+  const std::string file = *given.file;
+  Result<std::string> text = *given.text;
+  if (file.empty() && text->empty()) return;
+  if (!file.empty()) {
+    if (!text->empty()) Refuse("give --connection-rules or --connection-rules-file, not both");
+    text = env::PosixFileSystem().ReadFile(file, kRulesBytesMax);
+    if (!text.ok()) Refuse("--connection-rules-file: " + text.status().message());
+  }
+  const std::string source = (file.empty() ? "--connection-rules" : file) + ": ";
+  Result<connection_rules::Rules> rules = connection_rules::ParseRules(*text);
+  if (!rules.ok()) Refuse(source + rules.status().message());
+  const connection_rules::Rule* rule = connection_rules::FindCertificateRule(*rules);
+  if (rule != nullptr &&
+      (flags->tls.clients == nullptr || flags->tls.clients->files().ca.empty())) {
+    Refuse(source + "line " + std::to_string(rule->line) +
+           ": checking a client's certificate needs --client-tls-ca");
+  }
+  flags->connection_rules = *std::move(rules);
+}
+
 struct InitialFlags {
   config::Param<std::string> database, owner, password_file;
 };
@@ -283,6 +319,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       Named("client-tls",
             "Whether SQL clients may come without TLS, where there is a certificate."),
       "allow", {"allow", "require"});
+  const RuleFlags rules = RegisterRuleFlags(registry);
   const auto tls_mode = tls::RegisterModeFlag(registry);
   const auto read_only =
       registry.Bool(Named("read-only", "Makes all sessions read-only, as on a standby."), false);
@@ -338,6 +375,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   flags.log_level = *level;
   UseTls(tls_flags, &flags);
   UseClientTls(client_tls_flags, *client_tls == "require", &flags);
+  UseConnectionRules(rules, &flags);
   return flags;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/config/config.h"
+#include "common/connection_rules/rules.h"
 #include "common/env/file.h"
 #include "common/tls/program.h"
 #include "common/tuning/parameters.h"
@@ -43,6 +44,7 @@ struct Flags {
   std::string log_level;
   tls::ProgramOptions tls;
   bool client_tls_required = false;
+  connection_rules::Rules connection_rules;        // may be empty
   std::shared_ptr<tuning::Parameters> parameters;  // shared by copies of the flags
 };
 

@@ -45,6 +45,7 @@ session::SessionOptions MakeSessionOptions(const Flags& flags) {
   options.slots = flags.slots;
   options.tls = flags.tls.clients;
   options.tls_required = flags.client_tls_required;
+  options.rules = flags.connection_rules;
   return options;
 }
 

@@ -80,9 +80,11 @@ class Writer {
   catalog::Sweeper sweeper_;
   catalog::AutoAnalyzer analyzer_{&catalog_};
   session::SessionManager sessions_;
-  session::ProxyServer proxies_{&sessions_,
-                                {flags_.storage.cluster, flags_.storage.zone, flags_.read_only,
-                                 [this] { return Ready().ok(); }}};
+  session::ProxyServer proxies_{
+      &sessions_,
+      {flags_.storage.cluster, flags_.storage.zone, flags_.read_only,
+       [this] { return Ready().ok(); },
+       flags_.tls.cluster != nullptr&& flags_.tls.mode == tls::Mode::kRequire}};
   LoadMeter load_{&sessions_};
   std::unique_ptr<env::Listener> listener_;
   std::unique_ptr<env::Listener> read_only_listener_;

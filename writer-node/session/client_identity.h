@@ -19,6 +19,8 @@ struct ClientIdentity {
   bool unicode = false;      // the database's case mapping and character classes are Unicode's
   bool has_slot = false;     // it counts against max_connections
   bool replication = false;  // the connection also accepts the commands of a WAL sender
+  int rule_line = 0;         // of the connection rule that matched; 0: none
+  bool admitted = false;     // the login has succeeded
 };
 
 }  // namespace borealis::session

@@ -5,6 +5,9 @@
 
 #include "common/pki/certificate.h"
 #include "writer-node/pgwire/scram.h"
+#include "writer-node/session/admission/rule_check.h"
+#include "writer-node/session/audit/log_text.h"
+#include "writer-node/session/audit/session_log.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/pooling/pooled_session.h"
@@ -15,6 +18,9 @@ namespace {
 // How long a login waits for the members to say which catalog is the newest; then the one at hand
 // counts, so that logins work while there is no quorum.
 constexpr std::chrono::milliseconds kFreshCatalogTimeout{1000};
+// A login that has waited so long behind wrong passwords is refused without a look at its own.
+constexpr env::Duration kThrottleWaitMax = std::chrono::seconds(5);
+constexpr env::Duration kThrottleStepMax = std::chrono::milliseconds(250);
 
 std::string MakeNonce(env::Random& random) {
   return pgwire::Base64Encode(random.FillBytes(pgwire::kScramNonceBytes));
@@ -27,9 +33,19 @@ const std::string* FindParameter(const pgwire::StartupPacket& packet, std::strin
   return nullptr;
 }
 
+bool AsksForPhysicalReplication(const pgwire::StartupPacket& packet) {
+  const std::string* value = FindParameter(packet, "replication");
+  return value != nullptr && ParseSettingBool(*value).value_or(false);
+}
+
 }  // namespace
 
 bool Login::Refuse(const sql::SqlStatus& status) {
+  if (pooled_ != nullptr && pooled_->open().resume) {
+    session_.settings.UseDefaults(manager_->defaults());
+    user_ = pooled_->open().user;
+  }
+  LogConnectionRefused(session_, user_, database_, status);
   manager_->metrics().login_failures.Add();
   connection_.out().Error(ToFields(status, pgwire::Severity::kFatal));
   session_.output.Close();
@@ -45,14 +61,18 @@ bool Login::Run() {
                                 manager_->options().authentication_timeout);
   pgwire::StartupPacket packet;
   if (!ReadStartup(&packet)) return false;
+  session_.settings.UseDefaults(manager_->defaults());
+  LogConnectionReceived(session_);
   const std::string* user = FindParameter(packet, "user");
   if (user == nullptr || user->empty()) {
     return Refuse("28000", "no PostgreSQL user name specified in startup packet");
   }
-  if (!pgwire::ValidUtf8(*user))
+  const std::string* database = FindParameter(packet, "database");
+  user_ = *user;
+  database_ = database == nullptr || database->empty() ? user_ : *database;
+  if (!pgwire::ValidUtf8(user_) || !pgwire::ValidUtf8(database_))
     return Refuse("22021", "invalid byte sequence for encoding \"UTF8\"");
-  const bool tls = pooled_ != nullptr ? pooled_->open().client_tls : connection_.tls() != nullptr;
-  if (manager_->options().tls_required && !tls) {
+  if (manager_->options().tls_required && !ClientUsesTls(session_)) {
     return Refuse("28000", "this server accepts only connections with TLS (sslmode=require)");
   }
   if (manager_->draining() && pooled_ == nullptr) {
@@ -65,18 +85,28 @@ bool Login::Run() {
   }
   const catalog::SnapshotPtr snapshot = CatalogForLogin();
   const catalog::RolePtr role = snapshot->FindRole(*user);
-  if (!Authenticate(*user, role)) return false;
+  const sql::SqlResult<connection_rules::Method> method = CheckConnectionRules(
+      session_, *snapshot, {user_, database_, AsksForPhysicalReplication(packet)});
+  if (!method.ok()) return Refuse(method.status());
+  const bool by_certificate = *method == connection_rules::Method::kCertificate;
+  if (!by_certificate && !Authenticate(*user, role)) return false;
+  if (role == nullptr) return Refuse("28000", "role \"" + user_ + "\" does not exist");
+  if (!role->can_login) {
+    return Refuse("28000", "role \"" + user_ + "\" is not permitted to log in");
+  }
+  return Admit(*snapshot, *role, packet, by_certificate);
+}
 
-  session_.client.user = role->name;
-  session_.client.login_role = role->oid;
+bool Login::Admit(const catalog::CatalogSnapshot& snapshot, const catalog::RoleDescriptor& role,
+                  const pgwire::StartupPacket& packet, bool by_certificate) {
+  session_.client.user = role.name;
+  session_.client.login_role = role.oid;
   // A proxy's client is logged in without a slot too. It waits for one at the proxy.
-  session_.client.has_slot = manager_->TakeSlot(role->superuser);
+  session_.client.has_slot = manager_->TakeSlot(role.superuser);
   if (!session_.client.has_slot && pooled_ == nullptr)
     return Refuse("53300", "sorry, too many clients already");
-  const std::string* database = FindParameter(packet, "database");
-  session_.client.database =
-      database == nullptr || database->empty() ? session_.client.user : *database;
-  if (const sql::SqlStatus status = EnterDatabase(session_, *snapshot, *role); !status.ok())
+  session_.client.database = database_;
+  if (const sql::SqlStatus status = EnterDatabase(session_, snapshot, role); !status.ok())
     return Refuse(status);
   connection_.set_logged_in();
   // Before any notice: until this has come, clients take nothing but errors and questions.
@@ -85,17 +115,19 @@ bool Login::Run() {
   const std::string* application = FindParameter(packet, "application_name");
   const bool named = application != nullptr && pgwire::ValidUtf8(*application);
   if (const sql::SqlStatus status =
-          session_.runner.code().CheckLogin(*snapshot, *role, named ? *application : "");
+          session_.runner.code().CheckLogin(snapshot, role, named ? *application : "");
       !status.ok())
     return Refuse(status);
-  if (const sql::SqlStatus status = ApplyFirstSettings(session_, *snapshot, *role, packet);
+  if (const sql::SqlStatus status = ApplyFirstSettings(session_, snapshot, role, packet);
       !status.ok()) {
     return Refuse(status);
   }
   if (pooled_ != nullptr) {
-    if (const sql::SqlStatus status = pooled_->LoggedIn(*role, packet); !status.ok())
+    if (const sql::SqlStatus status = pooled_->LoggedIn(role, packet, by_certificate); !status.ok())
       return Refuse(status);
   }
+  session_.client.admitted = true;
+  LogConnectionAuthorized(session_, by_certificate);
   session_.output.ReportSettings();
   connection_.out().BackendKeyData(session_.client.pid, session_.client.secret);
   return true;
@@ -189,8 +221,10 @@ bool Login::Authenticate(const std::string& user, const catalog::RolePtr& role) 
       return false;
     }
     if (status.code() != Code::kUnauthenticated) return false;  // gone, or too late
+    manager_->throttle().NoteFailure(connection_.peer_address(), user,
+                                     services_.loop->clock().Monotonic());
     services_.logger.Warning("a login failed",
-                             {{"user", user}, {"peer", connection_.peer_address()}});
+                             {{"user", NameForLog(user)}, {"peer", connection_.peer_address()}});
     return Refuse("28P01", "password authentication failed for user \"" + user + "\"");
   };
   // Channel binding where there is a channel to bind to, and its certificate names a hash.
@@ -219,13 +253,29 @@ bool Login::Authenticate(const std::string& user, const catalog::RolePtr& role) 
   connection_.out().AuthenticationSaslContinue(*answer);
   body = ReadSasl();
   if (!body.ok()) return failed(body.status());
+  if (!AwaitTurnToGuess(user)) return false;
   answer = scram.Final(*body);
   if (!answer.ok()) return failed(answer.status());
   connection_.out().AuthenticationSaslFinal(*answer);
-  if (!role->can_login) {
-    return Refuse("28000", "role \"" + user + "\" is not permitted to log in");
-  }
   return true;
+}
+
+// The wait comes before the check, and for the right password too: a guesser who could tell the
+// outcome from a delay would not sit it out.
+bool Login::AwaitTurnToGuess(const std::string& user) {
+  const env::Clock& clock = services_.loop->clock();
+  const env::MonotonicTime deadline = clock.Monotonic() + kThrottleWaitMax;
+  while (!session_.statement.terminating()) {
+    const env::MonotonicTime now = clock.Monotonic();
+    const env::Duration wait = manager_->throttle().Wait(connection_.peer_address(), user, now);
+    if (wait.count() == 0) return true;
+    if (now + wait > deadline) {
+      return Refuse(sql::SqlStatus("53300", "too many failed logins from this address")
+                        .WithHint("Try again later."));
+    }
+    if (!env::FiberSleep(std::min(wait, kThrottleStepMax)).ok()) break;
+  }
+  return false;
 }
 
 }  // namespace borealis::session

@@ -29,13 +29,17 @@ class Login {
   bool StartTls();
   catalog::SnapshotPtr CatalogForLogin();
   Result<ByteView> ReadSasl();
+  bool Admit(const catalog::CatalogSnapshot& snapshot, const catalog::RoleDescriptor& role,
+             const pgwire::StartupPacket& packet, bool by_certificate);
   bool Authenticate(const std::string& user, const catalog::RolePtr& role);
+  bool AwaitTurnToGuess(const std::string& user);
 
   const SessionParts& session_;
   SessionManager* const manager_;
   const Services& services_;
   pgwire::Connection& connection_;
   PooledSession* const pooled_;  // null for a direct client
+  std::string user_, database_;  // that the client has asked for
 };
 
 // ---- startup.cc

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "common/env/crash.h"
+#include "writer-node/session/audit/log_text.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/statement_statistics.h"
 
@@ -11,7 +12,12 @@ namespace borealis::session {
 
 void QueryActivity::NoteQuery(std::string_view text) {
   constexpr size_t kBytesShown = 1023;  // track_activity_query_size less its end mark
-  last_query_.assign(sql::ClipUtf8(text, kBytesShown));
+  const std::string_view shown = sql::ClipUtf8(text, kBytesShown);
+  if (MaySetPassword(text)) {
+    last_query_ = WithoutSecrets(shown);
+  } else {
+    last_query_.assign(shown);
+  }
   last_query_id_.reset();
   env::CurrentCrashNote()->Set(last_query_);
 }
@@ -23,7 +29,8 @@ void QueryActivity::CountStatement(Query& query, std::string_view literal_text, 
     if (text.empty()) text = query.text;
     // Utility statements keep their constants, as in PostgreSQL, unless one may be a password.
     const bool secret = query.statement->kind == parser::StatementKind::kCreateRole ||
-                        query.statement->kind == parser::StatementKind::kAlterRole;
+                        query.statement->kind == parser::StatementKind::kAlterRole ||
+                        (!IsPlanned(*query.statement) && MaySetPassword(text));
     query.normalized = std::make_shared<const NormalizedQuery>(
         NormalizeQuery(text, !IsPlanned(*query.statement) && !secret));
   }
@@ -42,17 +49,19 @@ void QueryActivity::LogIfSlow(std::string_view step, const sql::SqlStatus& statu
   if (limit_ms < 0) return;
   const env::Duration took = statement_.Elapsed();
   if (took < std::chrono::milliseconds(limit_ms)) return;
-  if (text.empty()) text = last_query_;
+  const std::string shown = text.empty() ? last_query_ : HidePasswords(text);
   manager_.metrics().slow_statements.Add();
   manager_.services().logger.Info(
-      "slow statement", {{"duration", took},
-                         {"step", step},
-                         {"sqlstate", status.sqlstate()},
-                         {"pid", client_.pid},
-                         {"user", client_.user},
-                         {"database", client_.database},
-                         {"application", settings_.Text(SettingId::kApplicationName)},
-                         {"statement", NormalizeQuery(text, /*keep_constants=*/false).text}});
+      "slow statement",
+      {{"duration", took},
+       {"step", step},
+       {"sqlstate", status.sqlstate()},
+       {"pid", client_.pid},
+       {"user", NameForLog(client_.user)},
+       {"database", NameForLog(client_.database)},
+       {"application", NameForLog(settings_.Text(SettingId::kApplicationName))},
+       {"statement",
+        SplitForLog(NormalizeQuery(shown, /*keep_constants=*/false).text, 1).front()}});
 }
 
 }  // namespace borealis::session

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/session/admission/client_census.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/conflict_log.h"
 #include "writer-node/session/notification_hub.h"
@@ -47,6 +48,7 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
       metrics_(metrics),
       plans_(options_.plans_max),
       cluster_(std::make_unique<ClusterView>(this, services_.peers)),
+      census_(std::make_unique<ClientCensus>(cluster_.get(), services_.peers)),
       notifications_(std::make_unique<NotificationHub>(services_.txns->storage())),
       replication_(services_.catalog, services_.random, &metrics, services_.logger, options_.slots,
                    [this] { return cluster_->SlotUsers(); }),
@@ -150,6 +152,7 @@ void SessionManager::RunSession(std::unique_ptr<env::Stream> stream, bool read_o
   logging_in_.push_back(pid);
   if (stopping_) session.Terminate();
   session.Run();
+  census_->Remove(pid);
   sessions_.erase(pid);
   read_only_.erase(pid);
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/base/version.h"
+#include "common/connection_rules/rules.h"
 #include "common/env/fiber.h"
 #include "common/env/net.h"
 #include "common/env/random.h"
@@ -21,6 +22,7 @@
 #include "writer-node/catalog/catalog.h"
 #include "writer-node/catalog/virtual_tables.h"
 #include "writer-node/replication/hub.h"
+#include "writer-node/session/admission/login_throttle.h"
 #include "writer-node/session/loop_placement.h"
 #include "writer-node/session/plan_cache.h"
 #include "writer-node/session/server_defaults.h"
@@ -32,6 +34,7 @@ class Peers;
 
 namespace borealis::session {
 
+class ClientCensus;
 class ClusterView;
 class ConflictLog;
 class NotificationHub;
@@ -44,8 +47,9 @@ struct SessionOptions {
   env::Duration authentication_timeout = std::chrono::seconds(60);
   size_t plans_max = 2000;
   std::shared_ptr<const tls::Credentials> tls =
-      {};                     // for clients; null: SSLRequest is answered 'N'
-  bool tls_required = false;  // logins over plain connections are refused
+      {};                              // for clients; null: SSLRequest is answered 'N'
+  bool tls_required = false;           // logins over plain connections are refused
+  connection_rules::Rules rules = {};  // empty: everybody may log in with a password
   replication::SlotOptions slots = {};
 };
 
@@ -135,6 +139,8 @@ class SessionManager {
   bool IsReadOnly(int32_t pid) const { return read_only_.contains(pid); }
   obs::Histogram& recent_commits() { return *recent_commits_; }
   ClusterView& cluster() { return *cluster_; }
+  ClientCensus& census() { return *census_; }
+  LoginThrottle& throttle() { return throttle_; }
   ConflictLog& conflicts() { return *conflicts_; }
   NotificationHub& notifications() { return *notifications_; }
   replication::Hub& replication() { return replication_; }
@@ -153,6 +159,8 @@ class SessionManager {
   SessionMetrics metrics_;
   PlanCache plans_;
   const std::unique_ptr<ClusterView> cluster_;
+  const std::unique_ptr<ClientCensus> census_;
+  LoginThrottle throttle_;
   const std::unique_ptr<NotificationHub> notifications_;
   replication::Hub replication_;
   Bytes mock_secret_;

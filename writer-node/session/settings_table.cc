@@ -335,18 +335,50 @@ void AddMonitoringSettings(std::vector<SettingDefinition>* all) {
                                                 "error",  "log",    "fatal",  "panic"};
   for (const SettingDefinition& definition :
        {BoolSetting(kOther, "log_duration", false, kNoEffect),
-        BoolSetting(kOther, "log_lock_waits", false, kNoEffect),
+        BoolSetting(kLogConnections, "log_connections", false, "Logs each attempt to log in."),
+        BoolSetting(kLogDisconnections, "log_disconnections", false,
+                    "Logs the end of each session, with its duration."),
+        BoolSetting(kLogLockWaits, "log_lock_waits", false,
+                    "Logs the waits for locks that last longer than deadlock_timeout."),
         BoolSetting(kOther, "track_activities", true, kNoEffect),
         BoolSetting(kOther, "track_counts", true, kNoEffect),
         BoolSetting(kOther, "track_io_timing", false, kNoEffect),
         Choice(kOther, "compute_query_id", "auto", {"auto", "regress", "on", "off"}, kNoEffect),
         Choice(kOther, "log_min_error_statement", "error", levels, kNoEffect),
         Choice(kOther, "log_min_messages", "warning", levels, kNoEffect),
-        Choice(kOther, "log_statement", "none", {"none", "ddl", "mod", "all"}, kNoEffect),
+        Choice(kLogStatement, "log_statement", "none", {"none", "ddl", "mod", "all"},
+               "Sets the kinds of a client's statements that are logged."),
         Choice(kOther, "track_functions", "none", {"none", "pl", "all"}, kNoEffect),
         Milliseconds(kLogMinDurationStatement, "log_min_duration_statement", "1000",
                      "Logs the statements that take at least this long; -1 logs none.", -1),
         Number(kOther, "log_temp_files", "-1", -1, kIntMax, kNoEffect, SettingUnit::kKilobytes)}) {
+    all->push_back(ForSuperusers(definition));
+  }
+}
+
+void AddAuditSettings(std::vector<SettingDefinition>* all) {
+  for (const SettingDefinition& definition :
+       {Text(kAuditLog, "pgaudit.log", "none", "Lists the classes of statements that are audited."),
+        BoolSetting(kAuditLogCatalog, "pgaudit.log_catalog", true,
+                    "Audits also the statements that use only the system catalogs."),
+        BoolSetting(kAuditLogClient, "pgaudit.log_client", false,
+                    "Sends audit entries to the client as well."),
+        Choice(
+            kAuditLogLevel, "pgaudit.log_level", "log",
+            {"debug5", "debug4", "debug3", "debug2", "debug1", "info", "notice", "warning", "log"},
+            "Sets the level of the audit entries that are sent to the client."),
+        BoolSetting(kAuditLogParameter, "pgaudit.log_parameter", false,
+                    "Adds the values of parameters to audit entries."),
+        BoolSetting(kAuditLogRelation, "pgaudit.log_relation", false,
+                    "Writes an audit entry for each relation of a statement."),
+        OnlyDefault(BoolSetting(kOther, "pgaudit.log_rows", false,
+                                "Audit entries precede their statements, and count no rows.")),
+        BoolSetting(kAuditLogStatement, "pgaudit.log_statement", true,
+                    "Adds the statement's text to audit entries."),
+        BoolSetting(kAuditLogStatementOnce, "pgaudit.log_statement_once", false,
+                    "Adds the text only to the first audit entry of a statement."),
+        Text(kAuditRole, "pgaudit.role", "",
+             "Names the role whose privileges select the relations that are audited.")}) {
     all->push_back(ForSuperusers(definition));
   }
 }
@@ -394,8 +426,9 @@ bool NameLess(std::string_view a, std::string_view b) {
 const std::vector<SettingDefinition>& SettingDefinitions() {
   static const std::vector<SettingDefinition>* const definitions = [] {
     auto* all = new std::vector<SettingDefinition>;
-    for (const auto add : {AddOwn, AddFormats, AddOnlyDefault, AddFixed, AddReplicationSettings,
-                           AddPlannerSettings, AddMonitoringSettings, AddWithoutEffect}) {
+    for (const auto add :
+         {AddOwn, AddFormats, AddOnlyDefault, AddFixed, AddReplicationSettings, AddPlannerSettings,
+          AddMonitoringSettings, AddAuditSettings, AddWithoutEffect}) {
       add(all);
     }
     std::sort(all->begin(), all->end(),

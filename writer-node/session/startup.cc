@@ -2,9 +2,10 @@
 #include <algorithm>
 
 #include "writer-node/catalog/privileges.h"
-#include "writer-node/session/cluster_view.h"
+#include "writer-node/session/admission/client_census.h"
 #include "writer-node/session/login.h"
 #include "writer-node/session/pooling/pooled_session.h"
+#include "writer-node/session/session_manager.h"
 
 namespace borealis::session {
 namespace {
@@ -82,21 +83,24 @@ NamedValues StoredSettings(const catalog::DatabaseDescriptor& database,
 
 sql::SqlStatus EnterDatabase(const SessionParts& session, const catalog::CatalogSnapshot& snapshot,
                              const catalog::RoleDescriptor& role) {
-  // The limits count the sessions of all writers, this one included. As in PostgreSQL, two logins
-  // at the same moment may both be refused.
-  const auto exceeds = [&](int32_t limit, catalog::Oid catalog::ActivityRow::*field,
-                           catalog::Oid oid) {
-    if (limit < 0 || role.superuser) return false;
-    const PooledSession* pooled = session.runner.pooled_session();
-    if (pooled != nullptr && pooled->open().resume) return false;  // it was counted at its login
-    const auto sessions = session.runner.manager().cluster().Sessions();
-    return !sessions.ok() || std::ranges::count(*sessions, oid, field) > limit;
+  // The limits count the clients of all writers and proxies, this one included. As in PostgreSQL,
+  // two logins at the same moment may both be refused.
+  const PooledSession* pooled = session.runner.pooled_session();
+  const bool resumes = pooled != nullptr && pooled->open().resume;
+  const uint64_t key = resumes ? pooled->open().cancel_key
+                               : pooling::CancelKey(session.client.pid, session.client.secret);
+  const catalog::DatabasePtr database = snapshot.FindDatabase(session.client.database);
+  ClientCensus& census = session.runner.manager().census();
+  const auto exceeds = [&](int32_t limit, const pooling::CensusQuestion& question) {
+    if (limit < 0 || role.superuser || resumes) return false;  // the last was counted at its login
+    const Result<size_t> count = census.Count(question);
+    return !count.ok() || *count > static_cast<size_t>(limit);
   };
-  if (exceeds(role.connection_limit, &catalog::ActivityRow::role, role.oid)) {
+  census.Add(session.client.pid, key, {.role = role.oid});
+  if (exceeds(role.connection_limit, {.role = role.oid})) {
     return {"53300", "too many connections for role \"" + session.client.user + "\""};
   }
   const std::string quoted = "\"" + session.client.database + "\"";
-  const catalog::DatabasePtr database = snapshot.FindDatabase(session.client.database);
   if (database == nullptr) return {"3D000", "database " + quoted + " does not exist"};
   if (!database->allow_connections) {
     return {"55000", "database " + quoted + " is not currently accepting connections"};
@@ -107,8 +111,8 @@ sql::SqlStatus EnterDatabase(const SessionParts& session, const catalog::Catalog
         .WithDetail("User does not have CONNECT privilege.");
   }
   session.client.database_oid = database->oid;
-  if (exceeds(database->connection_limit, &catalog::ActivityRow::database_oid,
-              session.client.database_oid)) {
+  census.Add(session.client.pid, key, {role.oid, database->oid});
+  if (exceeds(database->connection_limit, {.database = database->oid})) {
     return {"53300", "too many connections for database " + quoted};
   }
   session.client.unicode = database->unicode;

@@ -51,21 +51,27 @@ bool PooledSession::HasCancelKey(int32_t pid, int32_t secret) const {
   return cancel_key_ == pooling::CancelKey(pid, secret);
 }
 
-void PooledSession::Begin(const catalog::RoleDescriptor& role) {
-  state_.set_verifier(role.scram_verifier);
+void PooledSession::NoteAdmission() {
+  pooling::AppendNote(
+      &notes_, pooling::Admission{session_.client_.login_role, session_.client_.database_oid});
+}
+
+void PooledSession::Begin(const catalog::RoleDescriptor& role, bool by_certificate) {
+  state_.set_verifier(by_certificate ? Bytes(kCertificateVerifier) : role.scram_verifier);
   session_.block_.set_commit_gate(this);
   if (session_.client_.has_slot) stream_.set_holds_slot();
 }
 
 sql::SqlStatus PooledSession::LoggedIn(const catalog::RoleDescriptor& role,
-                                       const pgwire::StartupPacket& packet) {
+                                       const pgwire::StartupPacket& packet, bool by_certificate) {
   for (const auto& [name, value] : packet.parameters) {
     if (name == "replication") replication_ = ParseSettingBool(value).value_or(true);
   }
   if (replication_ && !session_.client_.has_slot)
     return {"53300", "sorry, too many clients already"};
   cancel_key_ = pooling::CancelKey(session_.client_.pid, session_.client_.secret);
-  Begin(role);
+  Begin(role, by_certificate);
+  NoteAdmission();
   return {};
 }
 

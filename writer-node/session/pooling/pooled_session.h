@@ -56,7 +56,8 @@ class PooledSession final : public txn::CommitGate {
 
   // ---- pooled_session.cc
   // Ends a login. Fails with 53300 if the session has no slot and could not wait for one.
-  sql::SqlStatus LoggedIn(const catalog::RoleDescriptor& role, const pgwire::StartupPacket& packet);
+  sql::SqlStatus LoggedIn(const catalog::RoleDescriptor& role, const pgwire::StartupPacket& packet,
+                          bool by_certificate);
   // Says whether the simple query has more statements after the one that starts.
   void set_more_statements(bool more) { more_statements_ = more; }
   // Adds notes of what has changed to the output. Called after each message or statement, before
@@ -71,7 +72,8 @@ class PooledSession final : public txn::CommitGate {
   void AfterCommit(const Status& outcome) override;
 
  private:
-  void Begin(const catalog::RoleDescriptor& role);
+  void Begin(const catalog::RoleDescriptor& role, bool by_certificate);
+  void NoteAdmission();
   sql::SqlStatus Readmit(const catalog::CatalogSnapshot& catalog,
                          const catalog::RoleDescriptor& role, const TokenContents& token);
   void OnEvent(ProxiedStream::Event event);

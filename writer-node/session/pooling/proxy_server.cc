@@ -4,6 +4,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "writer-node/session/admission/client_census.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/pooling/proxied_stream.h"
 #include "writer-node/session/session_manager.h"
@@ -13,6 +14,7 @@ namespace {
 
 constexpr env::Duration kLoadReportPeriod = std::chrono::milliseconds(250);
 constexpr std::chrono::milliseconds kFateTimeout{2000};
+constexpr env::Duration kCensusTimeout = std::chrono::seconds(2);
 constexpr size_t kProxyLoginsMin = 16;
 constexpr size_t kProxyLoginsMax = 256;
 // Anybody who reaches a proxy can send cancel requests.
@@ -40,6 +42,7 @@ class ProxyServer::ProxyLink final : public rpc::ChannelHandler,
     channel_->SetHandler(this);
   }
   ~ProxyLink() override {
+    for (const auto& [id, census] : server_->censuses_) CountAnswer(census, {});
     for (const auto& [id, stream] : std::exchange(streams_, {})) stream->OnLinkLost();
   }
 
@@ -49,6 +52,7 @@ class ProxyServer::ProxyLink final : public rpc::ChannelHandler,
         std::ranges::count_if(streams_, [](const auto& one) { return one.second->holds_slot(); }));
   }
   bool has_demand() const { return has_demand_; }
+  bool takes_census() const { return takes_census_; }
   void ReportLoad() {
     Send(pooling::LinkFrame::kLoad, 0, pooling::EncodeWriterLoad(server_->LoadFor(*this)));
   }
@@ -67,6 +71,12 @@ class ProxyServer::ProxyLink final : public rpc::ChannelHandler,
     if (type == kCancelByKey) return CancelByKey(in.U64());
     if (type == kDemand) {
       has_demand_ = in.U8() != 0;
+      return;
+    }
+    if (type == kTakesCensus) takes_census_ = true;
+    if (type == kCensusAnswer) {
+      const auto census = server_->censuses_.find(id);
+      if (census != server_->censuses_.end()) CountAnswer(census->second, payload);
       return;
     }
     const auto found = streams_.find(id);
@@ -88,11 +98,19 @@ class ProxyServer::ProxyLink final : public rpc::ChannelHandler,
   }
 
  private:
+  void CountAnswer(Census* census, ByteView answer) const {
+    pooling::AddCensusAnswer(answer, census->keys);
+    census->awaited.erase(this);
+    census->answered.NotifyAll();
+  }
+
   void Open(uint64_t id, ByteView payload) {
     Result<pooling::Open> open = pooling::DecodeOpen(payload);
     if (!open.ok() || streams_.contains(id)) {
       return OnClose(*channel_, Corruption("a malformed frame opens a session"));
     }
+    // A certificate's name replaces a password, so it is not taken from whoever reaches the port.
+    if (!server_->options_.links_use_tls) open->certificate_name.reset();
     const bool read_only = open->read_only || server_->options_.read_only;
     auto stream = std::make_unique<ProxiedStream>(channel_->loop(), this, id, channel_->peer().name,
                                                   server_->server_->address(), *std::move(open));
@@ -129,12 +147,15 @@ class ProxyServer::ProxyLink final : public rpc::ChannelHandler,
   const std::unique_ptr<rpc::Channel> channel_;
   std::unordered_map<uint64_t, ProxiedStream*> streams_;
   bool has_demand_ = false;
+  bool takes_census_ = false;
 };
 
 ProxyServer::ProxyServer(SessionManager* sessions, Options options)
     : sessions_(sessions), options_(std::move(options)), fibers_(*sessions->services().loop) {}
 
-ProxyServer::~ProxyServer() = default;
+ProxyServer::~ProxyServer() {
+  links_.clear();  // they look at censuses_
+}
 
 Status ProxyServer::Start(env::Network& network, const std::string& address) {
   const auto hello = [this] {
@@ -153,6 +174,10 @@ Status ProxyServer::Start(env::Network& network, const std::string& address) {
       rpc::ChannelServer::Start(
           network, address, hello,
           [this](std::unique_ptr<rpc::Channel> channel) { Accept(std::move(channel)); }, limits));
+  sessions_->census().set_ask_proxies(
+      [this](const pooling::CensusQuestion& question, std::set<uint64_t>* keys) {
+        TakeCensus(question, keys);
+      });
   fibers_.Spawn("proxy-load", [this] {
     while (env::FiberSleep(kLoadReportPeriod).ok()) ReportLoad();
   });
@@ -169,6 +194,24 @@ void ProxyServer::Accept(std::unique_ptr<rpc::Channel> channel) {
   }
   links_.push_back(std::make_shared<ProxyLink>(this, std::move(channel)));
   links_.back()->ReportLoad();
+}
+
+void ProxyServer::TakeCensus(const pooling::CensusQuestion& question, std::set<uint64_t>* keys) {
+  env::Loop& loop = env::CurrentFiberLoop();
+  Census census{keys, {}, env::FiberEvent(loop)};
+  const uint64_t id = ++last_census_;
+  censuses_[id] = &census;
+  for (const auto& link : links_) {
+    if (!link->takes_census()) continue;
+    census.awaited.insert(link.get());
+    link->Send(pooling::LinkFrame::kCensus, id, pooling::EncodeCensusQuestion(question));
+  }
+  const env::MonotonicTime deadline = loop.clock().Monotonic() + kCensusTimeout;
+  while (!census.awaited.empty()) {
+    const env::Duration left = deadline - loop.clock().Monotonic();
+    if (left.count() <= 0 || !census.answered.WaitFor(left).ok()) break;
+  }
+  censuses_.erase(id);
 }
 
 pooling::WriterState ProxyServer::State() const {
@@ -197,6 +240,7 @@ pooling::WriterLoad ProxyServer::LoadFor(const ProxyLink& link) const {
   load.logins_max = static_cast<uint32_t>(
       std::clamp(limit / (2 * links_.size()), kProxyLoginsMin, kProxyLoginsMax));
   load.zone = options_.zone;
+  load.has_rules = !sessions_->options().rules.empty();
   return load;
 }
 
@@ -211,6 +255,7 @@ size_t ProxyServer::streams() const {
 }
 
 void ProxyServer::Stop() {
+  sessions_->census().set_ask_proxies(nullptr);
   server_.reset();
   links_.clear();
   fibers_.CancelAll();

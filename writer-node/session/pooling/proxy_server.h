@@ -5,11 +5,14 @@
 #include <cstddef>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "common/env/fiber.h"
 #include "common/env/net.h"
+#include "common/pooling/census.h"
 #include "common/pooling/link.h"
 #include "common/rpc/channel.h"
 
@@ -24,6 +27,7 @@ class ProxyServer {
     std::string zone;
     bool read_only = false;  // all sessions are
     std::function<bool()> ready;
+    bool links_use_tls = false;  // all of them do, so a peer has proved that it is a proxy
   };
 
   // The manager outlives it.
@@ -43,8 +47,15 @@ class ProxyServer {
 
  private:
   class ProxyLink;
+  // A question to all proxies, on the stack of the fiber that waits for their answers.
+  struct Census {
+    std::set<uint64_t>* keys = nullptr;
+    std::set<const ProxyLink*> awaited;
+    env::FiberEvent answered;
+  };
 
   void Accept(std::unique_ptr<rpc::Channel> channel);
+  void TakeCensus(const pooling::CensusQuestion& question, std::set<uint64_t>* keys);
   pooling::WriterState State() const;
   pooling::WriterLoad LoadFor(const ProxyLink& link) const;
 
@@ -52,6 +63,8 @@ class ProxyServer {
   const Options options_;
   std::unique_ptr<rpc::ChannelServer> server_;
   std::list<std::shared_ptr<ProxyLink>> links_;  // a fiber that answers one holds it weakly
+  std::map<uint64_t, Census*> censuses_;         // by request id
+  uint64_t last_census_ = 0;
   env::FiberGroup fibers_;
 };
 

@@ -1,4 +1,6 @@
 // Resumes a proxy's session from its token and saved state, in place of a login.
+#include "writer-node/session/admission/rule_check.h"
+#include "writer-node/session/audit/session_log.h"
 #include "writer-node/session/login.h"
 #include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/session.h"
@@ -15,12 +17,20 @@ constexpr std::chrono::milliseconds kResumeCatalogTimeout{2000};
 sql::SqlStatus PooledSession::Readmit(const catalog::CatalogSnapshot& catalog,
                                       const catalog::RoleDescriptor& role,
                                       const TokenContents& token) {
-  if (!role.can_login ||
-      (role.valid_until && *role.valid_until < session_.functions_.ClockTimestamp())) {
+  const bool expired = !token.by_certificate && role.valid_until &&
+                       *role.valid_until < session_.functions_.ClockTimestamp();
+  if (!role.can_login || expired) {
     return {"28000", "role \"" + role.name + "\" is no longer permitted to log in"};
   }
   const catalog::DatabasePtr database = catalog.FindDatabaseByOid(token.database);
   if (database == nullptr) return {"3D000", "the session's database has been dropped"};
+  SQL_ASSIGN_OR_RETURN(const connection_rules::Method method,
+                       CheckConnectionRules(session_.parts_, catalog, {role.name, database->name}));
+  if (token.by_certificate && method != connection_rules::Method::kCertificate) {
+    return sql::SqlStatus("28000", "the connection rules now ask for the password of user \"" +
+                                       role.name + "\"")
+        .WithHint("Connect again.");
+  }
   session_.client_.user = role.name;
   session_.client_.login_role = role.oid;
   session_.client_.database = database->name;
@@ -62,7 +72,7 @@ bool PooledSession::Resume() {
   if (session_.statement_.terminating() || !session_.manager_->TakeSlot(role->superuser))
     return false;
   session_.client_.has_slot = true;
-  Begin(*role);
+  Begin(*role, token->by_certificate);
   // With borealis.read_consistency = local, it still sees all that it has written or read.
   session_.block_.ReadAtLeast(*version);
   if (const sql::SqlStatus status = Readmit(**catalog, *role, *token); !status.ok()) {
@@ -72,6 +82,9 @@ bool PooledSession::Resume() {
   cancel_key_ = open().cancel_key;
   session_.connection_.set_logged_in();
   session_.idle_since_ = services.loop->clock().Monotonic();
+  NoteAdmission();
+  session_.client_.admitted = true;
+  LogSessionResumed(session_.parts_);
   // The client may last have been told values that a lost transaction had set.
   session_.output_.ReportSettings();
   ReportReady();

@@ -35,11 +35,14 @@ Result<TokenContents> VerifyToken(ByteView token, const TokenBearer& bearer,
   const ByteView body = token.substr(0, token.size() - pgwire::kScramKeyBytes);
   std::optional<TokenContents> contents = UnpackQuestion<TokenContents>(body);
   const catalog::RolePtr role = contents ? catalog.FindRoleByOid(contents->role) : nullptr;
-  if (role == nullptr || role->scram_verifier.empty() ||
-      !pgwire::HasSignature(TokenKey(cluster_secret, role->scram_verifier),
-                            TokenMessage(body, bearer), token.substr(body.size()))) {
-    return invalid;
-  }
+  if (role == nullptr) return invalid;
+  const auto is_signed_with = [&](ByteView verifier) {
+    return !verifier.empty() &&
+           pgwire::HasSignature(TokenKey(cluster_secret, verifier), TokenMessage(body, bearer),
+                                token.substr(body.size()));
+  };
+  contents->by_certificate = !is_signed_with(role->scram_verifier);
+  if (contents->by_certificate && !is_signed_with(kCertificateVerifier)) return invalid;
   return *std::move(contents);
 }
 

@@ -17,8 +17,9 @@ namespace borealis::session {
 struct TokenContents {
   catalog::Oid role = 0;  // the one that logged in
   catalog::Oid database = 0;
-  std::string default_role;  // of RESET ROLE
-  Bytes settings;            // of Settings::Export
+  std::string default_role;     // of RESET ROLE
+  Bytes settings;               // of Settings::Export
+  bool by_certificate = false;  // not stored: VerifyToken tells it by the signature
   static auto Fields(auto& r) { return std::tie(r.role, r.database, r.default_role, r.settings); }
 };
 
@@ -29,10 +30,13 @@ struct TokenBearer {
   static auto Fields(auto& r) { return std::tie(r.proxy, r.client_id, r.user); }
 };
 
+// Takes the place of the verifier for a client that has logged in by its certificate.
+inline constexpr ByteView kCertificateVerifier = "certificate";
+
 Bytes SignToken(const TokenContents& contents, const TokenBearer& bearer, ByteView cluster_secret,
                 ByteView verifier);
 // Fails with kUnauthenticated unless the token was signed for this bearer, and with the verifier
-// that its role has in `catalog`.
+// that its role has in `catalog` or with kCertificateVerifier.
 Result<TokenContents> VerifyToken(ByteView token, const TokenBearer& bearer,
                                   ByteView cluster_secret, const catalog::CatalogSnapshot& catalog);
 
