@@ -42,6 +42,7 @@ std::span<const BuiltinExtension> BuiltinExtensions() {
       Native("pgcrypto", "1.3", "digests, password hashes and random values"),
       Native("unaccent", "1.1", "removal of accents"),
       Native("uuid-ossp", "1.1", "generators of UUIDs"),
+      {"pgaudit", "1.7", "audit log by role and class of statement", "", "", "postgres"},
       {"pg_stat_statements", "1.10",
        "track planning and execution statistics of all SQL statements executed"},
       {"pg_tle", "1.4.0", "Trusted Language Extensions for PostgreSQL", kPgTleScript, kTleSchema,

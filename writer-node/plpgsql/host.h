@@ -66,6 +66,8 @@ class Host {
   // Returns a number, never 0, that changes with the catalog, the role and the search path.
   virtual uint64_t NamesEpoch() = 0;
   virtual std::unique_ptr<executor::RowStore> NewRowStore() = 0;
+  // Tells the audit log that the routine is about to run.
+  virtual void NoteCall(const catalog::RoutineDescriptor& routine) = 0;
 
   // `text` is what the statement's locations point into.
   virtual std::unique_ptr<Query> Prepare(const std::string& text,

@@ -147,6 +147,7 @@ SqlStatus Runtime::Invoke(catalog::Oid oid, const Invocation& invocation, Datum*
           routine->name);
     }
   }
+  host_->NoteCall(*routine);
   const bool switches = routine->security_definer || !routine->settings.empty();
   const auto run = [&]() -> SqlStatus {
     SQL_ASSIGN_OR_RETURN(const std::shared_ptr<Instance> instance,

@@ -143,6 +143,7 @@ class CopyTransfer {
 sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query,
                                 Outcome* outcome) {
   bool receiving = false;  // rows may have been written, so the statement cannot begin again
+  std::optional<size_t> audit_start;
   const auto bind = [&](binder::BoundCopyStmt* out) -> sql::SqlResult<CopyPlanner::Choice> {
     for (;;) {
       if (!receiving) block_.txn()->BeginStatement();
@@ -165,6 +166,7 @@ sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query
       SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(out->statement)));
       if (!receiving) SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *catalog));
       SQL_RETURN_IF_ERROR(CheckReadOnly(*plan));
+      if (!receiving) audit_.LogCopy(query, *plan, *catalog, &audit_start);
       receiving = stmt.from;
       return CopyPlanner::Choice{std::move(plan), MakeExecContext(catalog, nullptr, false)};
     }

@@ -233,6 +233,7 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
     }
     auto_commit = *next == pgwire::FrontendType::kSync;
   }
+  audit_.BeginClientStatement(portal);
   Outcome outcome;
   const auto work = [&](Outcome* result) {
     if (auto_commit && !portal.cursor) {

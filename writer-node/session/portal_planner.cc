@@ -108,6 +108,7 @@ sql::SqlResult<executor::PlanSource::Choice> Session::PortalPlanner::Choose() {
   SQL_RETURN_IF_ERROR(session_.statement_.CancelStatus());
   session_.statement_catalog_ = catalog_;
   role_ = session_.current_role();
+  session_.audit_.LogPlan(portal_, *plan_, *catalog_, &audit_start_);
   if (!plan_->read_only) session_.activity_.NoteChange();
   Choice choice{plan_, session_.MakeExecContext(catalog_, &portal_.params, auto_commit_)};
   choice.context.profile = portal_.profile;

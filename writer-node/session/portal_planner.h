@@ -41,6 +41,7 @@ class Session::PortalPlanner final : public executor::PlanSource {
   bool exact_ = false;  // it is that of the transaction's snapshot
   planner::PlanRef plan_;
   catalog::Oid role_ = 0;  // that the plan was started with
+  std::optional<size_t> audit_start_;
 };
 
 }  // namespace borealis::session

@@ -24,6 +24,7 @@ sql::SqlStatus RunPrepare(const UtilityCall& call, const parser::PrepareStmt& st
   prepared.created = call.session.runner.functions().StatementTimestamp();
   if (!IsPlanned(*stmt.statement)) return sql::FeatureNotSupported("PREPARE of SELECT INTO");
   prepared.query = MakeQuery(query.text, stmt.statement);
+  prepared.query->own_text = query.own_text;
   if (!stmt.types.empty()) {
     SQL_ASSIGN_OR_RETURN(
         prepared.query->given_types,

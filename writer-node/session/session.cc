@@ -4,6 +4,7 @@
 
 #include "common/env/crash.h"
 #include "writer-node/executor/deferred.h"
+#include "writer-node/session/audit/session_log.h"
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/code/code_session.h"
 #include "writer-node/session/errors.h"
@@ -78,6 +79,7 @@ void Session::Run() {
   const bool resumes = pooled_ != nullptr && pooled_->open().resume;
   ready_wanted_ = !resumes;
   if (resumes ? pooled_->Resume() : Login(parts_).Run()) Serve();
+  if (client_.admitted) LogDisconnection(parts_, session_started_);
   std::ignore = portals_.DropAll();  // none is active or pinned
   block_.Abandon();
   block_.EndSession();

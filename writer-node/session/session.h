@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "writer-node/pgwire/connection.h"
+#include "writer-node/session/audit/audit_log.h"
+#include "writer-node/session/audit/lock_wait_log.h"
 #include "writer-node/session/session_functions.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/session_parts.h"
@@ -202,6 +204,8 @@ class Session final : private StatementRunner {
   const SessionParts parts_{*this,      connection_, client_,   output_,   settings_,
                             locks_,     block_,      portals_,  prepared_, role_,
                             statement_, activity_,   sequences_};
+  AuditLog audit_{&parts_};
+  LockWaitLog lock_waits_{&parts_};
   SessionFunctions functions_{parts_, manager_};
   CodeSession* code_ = nullptr;                // owned by block_
   ReplicationSession* replication_ = nullptr;  // owned by block_; null until it is needed

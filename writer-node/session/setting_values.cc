@@ -10,6 +10,7 @@
 #include "common/sql/datetime/settings.h"
 #include "common/sql/io.h"
 #include "common/sql/text/encoding.h"
+#include "writer-node/session/audit/audit_class.h"
 #include "writer-node/session/setting_definitions.h"
 
 namespace borealis::session {
@@ -222,6 +223,10 @@ SqlResult<std::string> CanonicalSettingValue(const SettingDefinition& definition
                           "invalid value for parameter \"borealis.as_of\": \"" + value + "\"")
         .WithHint("Give a version, or a time such as '2026-05-01 12:30:00+00'.");
   }
+  if (definition.id == SettingId::kAuditLog && !AuditClasses::Parse(value)) {
+    return SqlStatus("22023", R"(invalid value for parameter "pgaudit.log": ")" + value + "\"")
+        .WithHint("The classes are read, write, function, role, ddl, misc, misc_set and all.");
+  }
   if (!definition.only_default) return value;
   if (definition.name.starts_with("lc_") && IsBuiltInLocale(value)) return value;
   if (FoldSettingText(value) == FoldSettingText(definition.default_text)) {
@@ -248,7 +253,8 @@ SqlResult<std::string> JoinSettingValues(std::string_view name,
   const std::string lower = FoldSettingText(name);
   // Each element is a name of its own: SET search_path = 'a, b' names one schema.
   const bool names = lower == "search_path" || lower == "temp_tablespaces";
-  const bool list = names || lower == "datestyle" || lower == "restrict_nonsystem_relation_kind";
+  const bool list = names || lower == "datestyle" || lower == "pgaudit.log" ||
+                    lower == "restrict_nonsystem_relation_kind";
   if (values.size() > 1 && !list) {
     return SqlStatus("22023", "SET " + std::string(name) + " takes only one argument");
   }

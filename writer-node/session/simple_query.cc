@@ -86,6 +86,7 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
     return status;
   };
   if (pooled_ != nullptr) pooled_->set_more_statements(!last);
+  audit_.BeginClientStatement(*portal);
   BeginStatement();
   Outcome outcome;
   SqlStatus status = RunInTransaction(std::cref(work), auto_commit, &outcome);

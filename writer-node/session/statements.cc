@@ -25,11 +25,13 @@ env::Duration PauseCap(int attempt) {
 
 void Session::BeginStatement() {
   locks_.BeginStatement();
+  lock_waits_.BeginStatement();
   code_->BeginClientStatement();
   statement_.Begin(std::chrono::milliseconds(settings_.Int(SettingId::kStatementTimeout)));
 }
 
 void Session::EndStatement() {
+  lock_waits_.EndStatement();
   sequences_.EndStatement();
   block_.EndStatement();
   const env::Duration took = statement_.End();
@@ -97,6 +99,7 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
     if (Hooks<DdlHost>().TakeFailedInSteps()) return status;
     if (!unseen || !IsRetryable(status) || !BackOff(attempt, began)) return status;
     out.TruncateTo(mark);
+    audit_.Rewind(0);
     code_->BeginClientStatement();
     statement_catalog_ = nullptr;
     SQL_RETURN_IF_ERROR(CatchUp());

@@ -34,6 +34,7 @@ sql::SqlStatus Session::RunUtility(Portal* portal, bool auto_commit, Outcome* ou
   const parser::Statement& stmt = *query->statement;
   if (!EndsBlock(stmt)) SQL_RETURN_IF_ERROR(block_.CheckUsable());
   SQL_RETURN_IF_ERROR(statement_.CancelStatus());
+  audit_.LogUtility(*portal);
   const std::string writing = WritingCommand(stmt);
   if (block_.read_only() && !writing.empty()) {
     return {"25006", "cannot execute " + writing + " in a read-only transaction"};

@@ -47,6 +47,8 @@ void CodeSession::SendNotice(const std::function<void()>& send) {
 
 // Nothing but notices is added to the output while a statement can still run again.
 void CodeSession::RetractNotices(uint64_t mark) {
+  session_.audit_.Rewind(mark >> kNoticeBits);
+  mark &= (uint64_t{1} << kNoticeBits) - 1;
   pgwire::Connection& connection = session_.connection_;
   if (bytes_sent_ != connection.bytes_sent()) unsent_notices_.clear();
   const uint64_t given = std::exchange(notices_, mark) - mark;

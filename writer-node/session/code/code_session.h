@@ -53,7 +53,7 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
     return runtime_.FireTrigger(call);
   }
   bool RunsStatements(catalog::Oid routine) override { return runtime_.RunsStatements(routine); }
-  uint64_t NoticeMark() override { return notices_; }
+  uint64_t NoticeMark() override { return notices_ | session_.audit_.position() << kNoticeBits; }
   void RetractNotices(uint64_t mark) override;
 
   sql::SqlStatus BeforeCommit() override;
@@ -64,6 +64,9 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
   binder::BindOptions BindOptions() override { return session_.BindOptionsFor(Catalog(), ""); }
   sql::SqlStatus LockRelations(const binder::RelationLocks& locks) override;
   uint64_t NamesEpoch() override;
+  void NoteCall(const catalog::RoutineDescriptor& routine) override {
+    session_.audit_.LogCall(routine);
+  }
   std::unique_ptr<executor::RowStore> NewRowStore() override;
   sql::SqlStatus AsStatement(const plpgsql::Work& work) override;
   sql::SqlStatus AsRoutine(const catalog::RoutineDescriptor& routine,
@@ -89,6 +92,9 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
                                        size_t column) override;
 
  private:
+  // A mark has the number of notices in these bits, and the audit log's position above them.
+  static constexpr int kNoticeBits = 44;
+
   // A role and a search path that code has run with, and the epoch that they were given.
   struct KnownScope {
     catalog::Oid role = 0;

@@ -142,6 +142,8 @@ SqlStatus CodeSession::RunText(const std::string& text,
     for (parser::ParsedStatement& parsed : statements) {
       Portal portal;
       portal.query = MakeQuery(shared, std::move(parsed.statement));
+      portal.query->own_text =
+          std::string_view(shared).substr(parsed.text.data() - text.data(), parsed.text.size());
       plpgsql::QueryResult result;
       SQL_RETURN_IF_ERROR(Nest(false, [&] { return RunPortal(&portal, &result, sink); }));
     }
@@ -223,6 +225,7 @@ SqlStatus CodeSession::RunPortal(Portal* portal, plpgsql::QueryResult* result,
   }
   const bool is_code =
       statement.kind == StatementKind::kDo || statement.kind == StatementKind::kCall;
+  if (is_code) session_.audit_.LogUtility(*portal);
   SQL_RETURN_IF_ERROR(is_code ? RunCode(portal, /*atomic=*/true) : RunUtility(portal));
   if (portal->tag.starts_with("SELECT "))
     result->count = std::stoull(portal->tag.substr(7));  // CREATE TABLE AS
