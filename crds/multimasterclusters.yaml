@@ -371,6 +371,40 @@ spec:
                         items: {type: string, minLength: 1, maxLength: 65536}
                         description: Statements that run once, in one transaction, as the owner in that database. One statement an item.
               hibernate: {type: boolean, description: 'While true the cluster has no pods. Its volumes, Services and Secrets stay.'}
+              connectionRules:
+                type: array
+                minItems: 1
+                maxItems: 200
+                items: {type: string, minLength: 1, maxLength: 256}
+                description: Lines of a pg_hba.conf, of which the first that matches decides. Default, every role may log in with its password from everywhere. The superuser and the operator's role always may. A change restarts writers and readers, one at a time.
+              tls:
+                properties:
+                  clientCaSecretName: {type: string, minLength: 1, maxLength: 253, description: 'A Secret whose ca.crt has the CAs that sign the certificates of SQL clients. Default, clients are not asked for one.'}
+                  mode:
+                    type: string
+                    default: Preferred
+                    enum: [Disabled, Preferred, Required]
+                    description: Preferred uses mutual TLS inside the cluster and offers TLS to SQL clients. Required also refuses clients without it. A change rolls the pods.
+                  caSecretName: {type: string, minLength: 1, maxLength: 253, description: 'A Secret with the CA that signs the cluster''s certificates, as tls.crt and tls.key (and ca.crt for an intermediate CA). Default, a CA that the operator keeps in <cluster>-ca.'}
+                  serverSecretName: {type: string, minLength: 1, maxLength: 253, description: 'A Secret with the certificate for SQL clients, as tls.crt and tls.key (and ca.crt). Default, one signed by the cluster''s CA.'}
+                  issuerRef:
+                    type: object
+                    description: The cert-manager issuer of the certificate for SQL clients.
+                    properties:
+                      name: {type: string, minLength: 1, maxLength: 253}
+                      kind: {type: string, maxLength: 63, description: 'Default, Issuer.'}
+                      group: {type: string, maxLength: 253, description: 'Default, cert-manager.io.'}
+                  dnsNames:
+                    type: array
+                    maxItems: 32
+                    items: {type: string, maxLength: 253, pattern: '^([*][.])?[a-z0-9]([-.a-z0-9]*[a-z0-9])?$'}
+                    description: Host names for the certificate for SQL clients, beside those of the Services.
+                  rotateBeforeDays: {type: integer, minimum: 1, maximum: 80, description: 'Certificates last 90 days and are renewed so long before they expire. Default, 30.'}
+                  trustDelaySeconds: {type: integer, minimum: 0, maximum: 2592000, description: 'How long a new CA is published in the connection Secrets before it signs the certificates in use. Default, 180.'}
+                type: object
+                default: {}
+                x-kubernetes-validations:
+                - {rule: '!has(self.issuerRef) || !has(self.issuerRef.name) || !has(self.serverSecretName)', message: tls.issuerRef and tls.serverSecretName both name the certificate for SQL clients; remove one of them}
               cost:
                 type: object
                 description: Settings of the monthly estimate in status.cost.
@@ -611,33 +645,6 @@ spec:
                               type: integer
                               enum: [5432]
                             nodePort: {type: integer, minimum: 1, maximum: 65535}
-              tls:
-                type: object
-                default: {}
-                x-kubernetes-validations:
-                - {rule: '!has(self.issuerRef) || !has(self.issuerRef.name) || !has(self.serverSecretName)', message: tls.issuerRef and tls.serverSecretName both name the certificate for SQL clients; remove one of them}
-                properties:
-                  mode:
-                    type: string
-                    default: Preferred
-                    enum: [Disabled, Preferred, Required]
-                    description: Preferred uses mutual TLS inside the cluster and offers TLS to SQL clients. Required also refuses clients without it. A change rolls the pods.
-                  caSecretName: {type: string, minLength: 1, maxLength: 253, description: 'A Secret with the CA that signs the cluster''s certificates, as tls.crt and tls.key (and ca.crt for an intermediate CA). Default, a CA that the operator keeps in <cluster>-ca.'}
-                  serverSecretName: {type: string, minLength: 1, maxLength: 253, description: 'A Secret with the certificate for SQL clients, as tls.crt and tls.key (and ca.crt). Default, one signed by the cluster''s CA.'}
-                  issuerRef:
-                    type: object
-                    description: The cert-manager issuer of the certificate for SQL clients.
-                    properties:
-                      name: {type: string, minLength: 1, maxLength: 253}
-                      kind: {type: string, maxLength: 63, description: 'Default, Issuer.'}
-                      group: {type: string, maxLength: 253, description: 'Default, cert-manager.io.'}
-                  dnsNames:
-                    type: array
-                    maxItems: 32
-                    items: {type: string, maxLength: 253, pattern: '^([*][.])?[a-z0-9]([-.a-z0-9]*[a-z0-9])?$'}
-                    description: Host names for the certificate for SQL clients, beside those of the Services.
-                  rotateBeforeDays: {type: integer, minimum: 1, maximum: 80, description: 'Certificates last 90 days and are renewed so long before they expire. Default, 30.'}
-                  trustDelaySeconds: {type: integer, minimum: 0, maximum: 2592000, description: 'How long a new CA is published in the connection Secrets before it signs the certificates in use. Default, 180.'}
               networkPolicy:
                 type: object
                 properties:

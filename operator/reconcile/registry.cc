@@ -32,10 +32,11 @@ std::vector<Controller> Controllers(const Context& context) {
 
 const std::vector<Feature>& Features() {
   static const std::vector<Feature> features = {
-      ReadersFeature(),       TlsFeature(),         SecretsFeature(),        ParametersFeature(),
-      NetworkPolicyFeature(), AutoscalingFeature(), BootstrapFeature(),      ArchiveFeature(),
-      LevelFeature(),         CapacityFeature(),    ForceBootstrapFeature(), DrillFeature(),
-      MonitoringFeature(),    AlarmsFeature(),      CostFeature(),           PoolerFeature(),
+      ReadersFeature(),         TlsFeature(),         SecretsFeature(),        ParametersFeature(),
+      NetworkPolicyFeature(),   AutoscalingFeature(), BootstrapFeature(),      ArchiveFeature(),
+      LevelFeature(),           CapacityFeature(),    ForceBootstrapFeature(), DrillFeature(),
+      MonitoringFeature(),      AlarmsFeature(),      CostFeature(),           PoolerFeature(),
+      ConnectionRulesFeature(),
   };
   return features;
 }

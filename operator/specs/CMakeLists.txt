@@ -1,1 +1,1 @@
-borealis_module(specs DEPS base api EXTERNAL json)
+borealis_module(specs DEPS base api connection_rules EXTERNAL json)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "operator/specs/connection_rules.h"
 #include "operator/specs/internal.h"
 #include "operator/specs/network_policies.h"
 #include "operator/specs/overlay.h"
@@ -81,6 +82,7 @@ Result<Json> PoolerPod(const api::Cluster& cluster, const Identity& identity, in
   PreferZone(spec, identity, zone);
   spec["tolerations"] = Tolerations(15);
   UsePoolerTls(cluster, &spec);
+  if (KnowsConnectionRules(inputs.revision)) UsePoolerConnectionRules(cluster, &spec);
   const Json& pod_template = cluster.At("/pooler/podTemplate");
   const std::string hash =
       HashOf(Json::array({spec, pod_template, cluster.At("/pooler/image")}).dump());

@@ -8,6 +8,7 @@
 namespace borealis::reconcile {
 
 Feature TlsFeature();
+Feature ConnectionRulesFeature();  // after TlsFeature()
 Feature NetworkPolicyFeature();
 
 const kube::Resource& NetworkPolicies();
