@@ -46,6 +46,7 @@ sql::SqlResult<bool> Portal::NextRow(sql::Row* row) {
 Portal Portal::Inner() const {
   Portal inner;
   inner.query = query->inner;
+  if (inner.query != nullptr) inner.query->own_text = query->own_text;
   inner.param_types = param_types;
   inner.params = params;
   return inner;
