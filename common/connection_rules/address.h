@@ -2,8 +2,8 @@
 #pragma once
 
 #include <array>
-#include <compare>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string_view>
 
@@ -14,7 +14,10 @@ struct IpAddress {
   int bits() const { return is_v6 ? 128 : 32; }
   // Returns the address with all but its first `prefix` bits cleared.
   IpAddress Masked(int prefix) const;
-  friend auto operator<=>(const IpAddress&, const IpAddress&) = default;
+  friend bool operator==(const IpAddress&, const IpAddress&) = default;
+  friend bool operator<(const IpAddress& a, const IpAddress& b) {
+    return a.is_v6 != b.is_v6 ? b.is_v6 : std::memcmp(&a.bytes, &b.bytes, a.bytes.size()) < 0;
+  }
 
   bool is_v6 = false;
   std::array<uint8_t, 16> bytes = {};  // an IPv4 address uses the first four
