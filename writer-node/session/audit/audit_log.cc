@@ -110,7 +110,10 @@ void AuditLog::LogUtility(const Portal& portal) {
   const std::string command = UtilityCommandOf(statement);
   std::vector<Entry> entries;
   if (found != AuditClass::kMisc && found != AuditClass::kMiscSet) {
-    const catalog::SnapshotPtr catalog = session_.runner.StatementCatalog();
+    // Only the transaction's own catalog has what it has created.
+    const catalog::SnapshotPtr catalog = session_.block.has_ddl()
+                                             ? session_.runner.LookupCatalog()
+                                             : session_.runner.StatementCatalog();
     for (AuditObject& object :
          ObjectsOfUtility(statement, command, *catalog, session_.runner.ScopeFor(*catalog))) {
       entries.push_back({"SESSION", found, command, std::move(object)});
