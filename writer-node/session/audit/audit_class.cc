@@ -6,6 +6,7 @@
 
 #include "writer-node/binder/bind_ddl.h"
 #include "writer-node/ddl/ddl.h"
+#include "writer-node/parser/ast_access.h"
 #include "writer-node/session/access/statements.h"
 #include "writer-node/session/setting_definitions.h"
 #include "writer-node/session/utility.h"

@@ -4,6 +4,7 @@
 
 #include "common/base/checksum.h"
 #include "common/env/loop_lock.h"
+#include "writer-node/parser/ast_access.h"
 #include "writer-node/session/audit/log_text.h"
 #include "writer-node/session/audit/session_log.h"
 #include "writer-node/session/session_manager.h"

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <map>
 
+#include "common/sql/io.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/parser/ast_access.h"
 #include "writer-node/parser/ast_code.h"
 
 namespace borealis::session {
