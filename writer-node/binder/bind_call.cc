@@ -4,6 +4,7 @@
 #include "common/sql/missing.h"
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/binder/bind_routine.h"
+#include "writer-node/binder/foreign_text.h"
 #include "writer-node/binder/query_exprs.h"
 #include "writer-node/binder/volatile_calls.h"
 #include "writer-node/catalog/sql_types.h"
@@ -64,11 +65,13 @@ std::string Binder::FunctionName(const parser::FunctionCall& call) {
     Fail("0A000", "cross-database references are not implemented: " + parser::NameText(call.name),
          call.location);
   }
+  CheckBuiltinCall(*this, name, call.location);
   // These run the query that they are given.
   out_->code.runs |= name == "ts_stat" || (name == "ts_rewrite" && call.args.size() == 2);
   if (call.name.size() == 1) return name;
   const std::string& schema = call.name[call.name.size() - 2];
   if (std::string own = "borealis." + name; schema == "borealis" && sql::FunctionExists(own)) {
+    CheckBuiltinCall(*this, own, call.location);
     // These run a statement of their own, as a user's function may.
     out_->code.runs |= name == "backtrack" || name == "check_table";
     return own;

@@ -47,7 +47,7 @@ ExprPtr AddSubquery(Binder& binder, const parser::SubqueryExpr& expr, Scope* sco
   auto out = std::make_unique<sql::Expr>(sql::ExprKind::kSubplan);
   out->slot = static_cast<uint32_t>(binder.out_->subqueries.size());
   out->location = expr.location;
-  binder.out_->subqueries.push_back({std::move(bound)});
+  binder.out_->subqueries.push_back({std::move(bound), !binder.open_policies_.empty()});
   return out;
 }
 

@@ -94,6 +94,7 @@ sql::SqlResult<ExprPtr> BindRowExpr(const parser::Expr& expr, const RowExprTarge
                                     const BindOptions& options) {
   return Guard<ExprPtr>(options, [&] {
     Binder binder(options);
+    binder.to_be_stored_ = true;
     Scope scope(nullptr);
     if (target.table != nullptr) ExposeTableColumns(binder, *target.table, &scope);
     ExprPtr value = binder.BindExpr(expr, &scope, ClauseOfUse(target.use));

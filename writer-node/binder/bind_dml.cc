@@ -128,9 +128,11 @@ std::unique_ptr<BoundModify> BindModify(Binder& binder, const parser::Statement&
     out = BindMergeStmt(binder, static_cast<const parser::MergeStmt&>(statement), scope);
   }
   const catalog::Oid role = out->view != nullptr ? out->view->table_role() : binder.check_as_;
-  if (out->view != nullptr) std::exchange(out->view, nullptr)->Finish(out.get());
+  std::vector<ExprPtr> barriers;
+  if (out->view != nullptr) barriers = std::exchange(out->view, nullptr)->Finish(out.get());
   binder.NoteLock(out->table, wire::LockKind::kRowExclusive);
-  ApplyPolicies(binder, out.get(), role);
+  ApplyPolicies(binder, out.get(), role, !barriers.empty());
+  if (!barriers.empty()) ApplyBarriers(std::move(barriers), out.get());
   return out;
 }
 
@@ -237,6 +239,7 @@ void ForEachExpr(BoundModify* modify, const std::function<void(ExprPtr*)>& fn) {
     visit_all(when.set);
   }
   for (auto& [view, condition] : modify->view_checks) visit(condition);
+  for (auto& [view, condition] : modify->conflict_view_checks) visit(condition);
   for (PolicyCheck& check : modify->policy_checks) visit(check.condition);
   visit_all(modify->conflict_set);
   visit(modify->conflict_where);

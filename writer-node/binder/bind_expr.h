@@ -45,4 +45,7 @@ ExprPtr BindRowSubquery(Binder& binder, const parser::SubqueryExpr& expr, size_t
 bool ExpandStarExpr(Binder& binder, const parser::Expr& expr, Scope* scope, Clause clause,
                     std::vector<OutputColumn>* out);
 
+// Fails with 42501 if the schema is the temporary one of another session.
+void CheckTemporarySchema(Binder& binder, const std::string& schema, int location);
+
 }  // namespace borealis::binder

@@ -3,11 +3,13 @@
 #include <span>
 #include <utility>
 
+#include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_family.h"
 #include "writer-node/binder/bind_query.h"
 #include "writer-node/binder/bind_variables.h"
 #include "writer-node/binder/policies.h"
 #include "writer-node/binder/views.h"
+#include "writer-node/catalog/past.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/catalog/virtual_tables.h"
 
@@ -52,6 +54,7 @@ ScopeRelation RelationOf(const From& from, const parser::Alias& alias) {
 // Shows a view's query the columns that the relation had when the view was defined.
 void PinColumns(Binder& binder, const From& from, const catalog::PinnedRelation& pinned,
                 ScopeRelation* relation) {
+  CheckPinnedColumns(binder, *relation->table, pinned);
   relation->columns.clear();
   for (const catalog::PinnedColumn& column : pinned.columns) {
     const int position = relation->table->ColumnPosition(column.id);
@@ -70,6 +73,14 @@ void PinColumns(Binder& binder, const From& from, const catalog::PinnedRelation&
 void NoteRead(Binder& binder, const catalog::TablePtr& table, const From& from) {
   binder.NoteTable(table);
   binder.NoteLock(table, wire::LockKind::kAccessShare);
+  // The view's owner would see the rows in the functions that it passes them to.
+  if (binder.foreign_author_ != 0 && binder.check_as_ == 0 && table->is_virtual)
+    binder.out_->privileges.push_back({table->oid, binder.foreign_author_, kNeedsSelect});
+  if (!binder.open_policies_.empty() && table->has_storage() &&
+      !catalog::IsStoredAsToday(binder.catalog_, *table)) {
+    Fail("55000", "cannot apply today's policies to the past", -1, "",
+         "They read table \"" + table->name + "\", which has been altered or truncated since.");
+  }
   RelationRead& read = binder.reads_.emplace_back();
   read.table = table;
   read.role = binder.check_as_;
@@ -92,6 +103,7 @@ FromPtr ViewFrom(Binder& binder, const catalog::TablePtr& view, const std::strin
 catalog::SequencePtr SequenceNamed(Binder& binder, const parser::RelationName& name) {
   binder.CheckCatalogName(name);
   if (!name.schema.empty()) {
+    CheckTemporarySchema(binder, name.schema, name.location);
     return binder.catalog_.FindSequence(
         name.schema == "pg_temp" ? binder.options_.temp_schema : name.schema, name.name);
   }

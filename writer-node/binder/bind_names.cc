@@ -4,6 +4,7 @@
 #include "common/sql/io.h"
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/binder/bind_variables.h"
+#include "writer-node/catalog/privileges.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
@@ -75,6 +76,10 @@ const ScopeRelation* Binder::FindRelation(const std::string& schema, const std::
 ExprPtr Binder::BindSystemColumn(const ScopeRelation& relation, const std::string& name,
                                  int location) {
   if (name != "tableoid") Unsupported("the system column \"" + name + "\"", location);
+  if (relation.table != nullptr && view_ == nullptr && stored_expressions_ == 0 &&
+      table_oids_read_.insert(relation.table->oid).second) {
+    out_->privileges.push_back({relation.table->oid, check_as_, kNeedsSelect});
+  }
   if (relation.table_oid >= 0)
     return ReadColumn({name, relation.table_oid, {sql::oid::kOid, -1}}, location);
   return sql::MakeConst({sql::oid::kOid, -1}, sql::Datum::Int(relation.table->oid));
@@ -178,12 +183,19 @@ catalog::TablePtr Binder::FindTable(const parser::RelationName& name) {
 }
 
 catalog::TablePtr Binder::RequireTable(const parser::RelationName& name) {
+  CheckTemporarySchema(*this, name.schema, name.location);
   if (auto table = FindTable(name)) {
     if (table->persistence == catalog::Persistence::kTemporary && table->has_storage() &&
         table->schema != options_.temp_schema) {
       Fail("0A000", "cannot access temporary tables of other sessions");
     }
     return table;
+  }
+  // The plan checks this for a table that exists.
+  if (const catalog::SchemaDescriptor* schema = catalog_.FindSchema(name.schema)) {
+    sql::SqlStatus usable = catalog::RoleAccess(catalog_, options_.role)
+                                .RequireOnSchema(schema->oid, catalog::kUsagePrivilege);
+    if (!usable.ok()) Rethrow(std::move(usable), name.location);
   }
   const std::string text = name.schema.empty() ? name.name : name.schema + "." + name.name;
   const std::vector<std::string> schemas =

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/sql/aggregates.h"
+#include "common/sql/catalog_lookup.h"
 #include "common/sql/coerce.h"
 #include "common/sql/ranges/range.h"
 #include "common/sql/routine_runner.h"
@@ -13,6 +14,7 @@
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/foreign_text.h"
 #include "writer-node/binder/volatile_calls.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/sql_types.h"
@@ -33,6 +35,36 @@ sql::SqlStatus CallUserFunction(sql::CallInfo& call, const sql::Datum* args, siz
 sql::SqlResult<sql::TableFunctionRowsPtr> OpenUserFunction(sql::TableCall& call) {
   SQL_ASSIGN_OR_RETURN(sql::RoutineRunner* const runner, sql::RunnerOf(call.context));
   return runner->CallForRows(call);
+}
+
+// Calls a function of LANGUAGE internal whose privileges have been changed. Not every call is in
+// a plan that lists them. Without a session, as in constant folding, it cannot be called.
+sql::SqlStatus CallGuardedBuiltin(sql::CallInfo& call, const sql::Datum* args, size_t n,
+                                  sql::Datum* out) {
+  const catalog::RoutineDescriptor& routine =
+      *static_cast<const UserFunction&>(call.function).descriptor;
+  sql::SessionContext* const session = call.context.session;
+  if (session == nullptr) return catalog::ExecuteDenied(routine);
+  if (sql::CatalogLookup* const lookup = session->Catalog();
+      lookup != nullptr &&
+      lookup->HasPrivilege(session->CurrentRoleOid(), sql::ObjectClass::kFunction, routine.oid, 0,
+                           'X', false) == false) {
+    return catalog::ExecuteDenied(routine);
+  }
+  return InternalFunctionOf(routine)->body(call, args, n, out);
+}
+
+std::shared_ptr<const sql::Function>& KnownFunction(Binder& binder, catalog::Oid oid) {
+  return binder.routines_[{oid, IsInForeignText(binder), !binder.open_policies_.empty()}];
+}
+
+// As in PostgreSQL, EXECUTE is needed even if no row comes to the call, and a view lends none. A
+// stored expression is checked when it runs, which may be as the table's owner.
+void RequireExecute(Binder& binder, catalog::Oid routine) {
+  if (binder.stored_expressions_ > 0) return;
+  binder.out_->privileges.push_back({routine, 0, kNeedsExecute});
+  if (binder.foreign_author_ != 0)
+    binder.out_->privileges.push_back({routine, binder.foreign_author_, kNeedsExecute});
 }
 
 sql::TypeOid VariadicElement(const catalog::CatalogSnapshot& catalog, sql::TypeOid array) {
@@ -189,16 +221,19 @@ std::vector<std::string> RoutineSchemas(Binder& binder, const parser::QualifiedN
              schema != nullptr && binder.view_ == nullptr) {
     sql::SqlStatus usable = catalog::RoleAccess(binder.catalog_, binder.options_.role)
                                 .RequireOnSchema(schema->oid, catalog::kUsagePrivilege);
-    if (!usable.ok() && binder.stored_expressions_ == 0) Rethrow(std::move(usable), location);
+    if (!usable.ok() && binder.stored_expressions_ == 0 && !binder.options_.stored_text)
+      Rethrow(std::move(usable), location);
   }
   return schemas;
 }
 
 std::shared_ptr<const UserFunction> FunctionOf(Binder& binder, const catalog::RoutinePtr& routine) {
-  std::shared_ptr<const sql::Function>& known = binder.routines_[routine->oid];
+  std::shared_ptr<const sql::Function>& known = KnownFunction(binder, routine->oid);
   if (known != nullptr) return std::static_pointer_cast<const UserFunction>(known);
   auto f = std::make_shared<UserFunction>();
   f->descriptor = routine;
+  f->foreign_call = IsInForeignText(binder);
+  f->in_policy = !binder.open_policies_.empty();
   f->oid = routine->oid;
   f->name = routine->name;
   f->schema = routine->schema;
@@ -212,7 +247,9 @@ std::shared_ptr<const UserFunction> FunctionOf(Binder& binder, const catalog::Ro
   f->open = OpenUserFunction;
   if (const sql::Function* builtin = InternalFunctionOf(*routine)) {
     f->strict |= builtin->strict;
-    f->body = builtin->body;
+    // A check of an index asks for the privilege itself.
+    const bool guarded = routine->acl && builtin->body != nullptr && !sql::IsIndexCheck(*builtin);
+    f->body = guarded ? CallGuardedBuiltin : builtin->body;
     f->open = builtin->open;
   }
   if (routine->is_range_constructor()) f->body = sql::RangeConstructorBody(routine->source);
@@ -276,17 +313,20 @@ sql::ResolvedFunction ResolveUserCall(Binder& binder, const parser::FunctionCall
   const sql::Function* function = chosen->function;
   CheckKindOfCall(call, *function, given);
   const UserFunction* f = AsUserFunction(function);
-  if (f == nullptr)
+  if (f == nullptr) {
+    CheckBuiltinCall(binder, function->name, call.location);
     return Check(sql::ResolveCall(function->name, args, {call.arg_names, call.variadic}),
                  call.location);
+  }
 
+  RequireExecute(binder, f->oid);
   for (const sql::Type& type : f->user_types) {
     binder.NoteType(type.oid);
     PrepareType(binder, type);
   }
   if (binder.defining_view_ && binder.stored_expressions_ == 0)
     binder.NoteType(f->oid, call.location);
-  NoteCall(binder, binder.routines_.at(f->oid));
+  NoteCall(binder, KnownFunction(binder, f->oid));
   // Defaults take part in determining polymorphic types, so the complete call is resolved again.
   const bool has_array = PlaceArguments(binder, *f, chosen->positions, call.variadic, args);
   auto complete = sql::ResolveAmong(f->name, {&function, 1}, sql::TypesOf(*args), {{}, has_array});
@@ -319,7 +359,7 @@ ExprPtr MakeRoutineCall(Binder& binder, const sql::ResolvedFunction& resolved,
   ExprPtr out = sql::MakeCall(resolved.function, std::move(args), resolved.result_type);
   out->location = location;
   if (AsUserFunction(resolved.function) != nullptr)
-    out->routine = binder.routines_.at(resolved.function->oid);
+    out->routine = KnownFunction(binder, resolved.function->oid);
   for (const ExprPtr& arg : out->args) {
     if (out->input_collation == nullptr || arg->explicit_collation)
       out->input_collation = arg->type.collation;

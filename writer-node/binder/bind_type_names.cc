@@ -29,6 +29,16 @@ sql::SqlStatus RequireSchemaUsage(Binder& binder, const std::string& name) {
 
 }  // namespace
 
+void CheckTemporarySchema(Binder& binder, const std::string& schema, int location) {
+  if (!schema.starts_with("pg_temp_") || binder.view_ != nullptr || binder.in_stored_text_ ||
+      binder.options_.stored_text || binder.options_.temp_schema == schema) {
+    return;
+  }
+  sql::SqlStatus usable = catalog::RoleAccess(binder.catalog_, binder.options_.role)
+                              .RequireOwnIfTemporary(schema, binder.options_.temp_schema);
+  if (!usable.ok()) Rethrow(std::move(usable), location);
+}
+
 std::vector<std::string> SchemasToSearch(Binder& binder, const parser::QualifiedName& name,
                                          int location) {
   if (name.size() == 1) return binder.path();
@@ -46,6 +56,7 @@ std::vector<std::string> SchemasToSearch(Binder& binder, const parser::Qualified
       binder.catalog_.FindSchema(schema) == nullptr) {
     Fail("3F000", "schema \"" + schema + "\" does not exist", location);
   }
+  CheckTemporarySchema(binder, schema, location);
   if (sql::SqlStatus usable = RequireSchemaUsage(binder, schema); !usable.ok()) {
     Rethrow(std::move(usable), location);
   }

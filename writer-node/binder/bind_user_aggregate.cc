@@ -9,6 +9,7 @@
 #include "common/sql/io.h"
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_routine.h"
+#include "writer-node/binder/foreign_text.h"
 
 namespace borealis::binder {
 namespace {
@@ -132,11 +133,18 @@ bool ResolveUserAggregate(Binder& binder, const parser::FunctionCall& call, Aggr
           ? Check(sql::InstantiateType(definition.state_type, aggregate->args, row), call.location)
           : TypeOfOid(binder, definition.state_type);
   row.insert(row.begin(), aggregate->state_type);
+  // The aggregate's owner has chosen the steps, and is the one who must be allowed to call them.
+  const catalog::Oid author =
+      std::exchange(binder.foreign_author_, ForeignAuthorWithin(binder, routine->owner));
+  const size_t required = binder.out_->privileges.size();
   aggregate->transition = BindStep(binder, definition.transition, row);
   if (definition.final != 0) {
     aggregate->final = BindStep(binder, definition.final,
                                 std::span(row).first(definition.final_extra ? row.size() : 1));
   }
+  for (RequiredPrivilege& step : std::span(binder.out_->privileges).subspan(required))
+    step.role = routine->owner;
+  binder.foreign_author_ = author;
   spec->aggregate = aggregate.get();
   spec->type = resolved.result_type;
   binder.out_->code.routines.push_back(std::move(aggregate));

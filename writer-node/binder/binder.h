@@ -34,6 +34,8 @@ struct BindOptions {
   // The current role, and the name of the session's temporary schema ("": it has none).
   catalog::Oid role = catalog::kBootstrapRoleOid;
   std::string temp_schema = {};
+  // The text comes from the catalog. The right to use its names was checked when it was stored.
+  bool stored_text = false;
   // The variables of the function whose statement this is; may be null.
   Variables* variables = nullptr;
   // Replaces calls of simple SQL functions by their bodies. Not for what is printed or stored.

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -289,7 +290,11 @@ class Binder {
   std::vector<NamedRelation> named_relations_;  // of the view that is being defined
   std::map<int, sql::TypeOid> named_types_;     // by location
   int locking_clauses_ = 0;
-  std::map<catalog::Oid, std::shared_ptr<const sql::Function>> routines_;
+  // By OID, and by what UserFunction says of the call's place.
+  std::map<std::tuple<catalog::Oid, bool, bool>, std::shared_ptr<const sql::Function>> routines_;
+  bool to_be_stored_ = false;                // the text is an expression for a table or domain
+  catalog::Oid foreign_author_ = 0;          // see foreign_text.h
+  std::set<catalog::Oid> table_oids_read_;   // the tables whose `tableoid` the statement names
   int stored_expressions_ = 0;               // how many calls of BindCatalogExpr() are under way
   std::vector<catalog::Oid> open_routines_;  // whose defaults or bodies are being bound
   std::vector<catalog::Oid> open_policies_;  // the tables whose policies are being bound

@@ -67,6 +67,8 @@ struct BoundModify {
   std::vector<BoundMergeWhen> whens;
   // WITH CHECK OPTION: the name of a view, and its condition over new_columns.
   std::vector<std::pair<std::string, ExprPtr>> view_checks;
+  // The same for the row that ON CONFLICT DO UPDATE finds, which every view must show.
+  std::vector<std::pair<std::string, ExprPtr>> conflict_view_checks;
   std::vector<PolicyCheck> policy_checks;  // over policy_columns
   std::vector<BoundColumn> policy_columns;
 

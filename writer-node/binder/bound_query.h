@@ -50,8 +50,9 @@ struct From {
   std::string alias;
   std::vector<BoundColumn> columns;  // kTable: of all columns of the descriptor, in its order
   ExprPtr filter;                    // the WHERE of a sub-select that the planner replaced by it
-  ExprPtr
-      policy;  // of a table: what row-level security requires. It is tested before anything else.
+  // Of a table: what row-level security requires, and a security barrier through which the table is
+  // changed. It is tested before anything else.
+  ExprPtr policy;
 
   catalog::TablePtr table;        // kTable
   catalog::SequencePtr sequence;  // kSequence
@@ -197,6 +198,7 @@ struct Query {
 // A sub-select inside an expression.
 struct Subquery {
   QueryPtr query;
+  bool of_policy = false;
 };
 
 }  // namespace borealis::binder

@@ -21,8 +21,8 @@ struct CodeUse {
   uint64_t routines_digest = 0;
   // Owns the user-defined functions and aggregates that it points to.
   std::vector<std::shared_ptr<const void>> routines;
-  // Not 0 if it uses a table with row-level security. Roles decide which policies apply, so it
-  // stands only for the catalog of this number.
+  // Not 0 if it follows from the rights of roles, as the choice of policies does. It then stands
+  // only for the catalog of this number.
   uint64_t policies_catalog = 0;
   std::string restricted_table;  // the name of a table whose policies it applies
 };

@@ -6,7 +6,9 @@
 
 #include "common/sql/coerce.h"
 #include "writer-node/binder/bind_routine.h"
+#include "writer-node/binder/foreign_text.h"
 #include "writer-node/binder/variables.h"
+#include "writer-node/catalog/past.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/parser/scanner.h"
@@ -39,9 +41,11 @@ class InlinedParameters final : public Variables {
   const std::vector<ExprPtr>& args_;
 };
 
-bool MayInline(const Binder& binder, const catalog::RoutineDescriptor& routine,
-               const sql::Expr& call) {
-  // The plan is shared by all executions, so nothing is left to check the privilege at.
+bool MayInline(Binder& binder, const catalog::RoutineDescriptor& routine, const sql::Expr& call) {
+  // Only a call can be confined, and the plans of PL/pgSQL's expressions leave all checks to it.
+  if (ForeignAuthorWithin(binder, routine.owner) != 0 ||
+      !catalog::IsCurrent(binder.catalog_, routine))
+    return false;
   const bool open_to_all =
       (catalog::RoleAccess(binder.catalog_, 0).On(routine) & catalog::kExecutePrivilege) != 0;
   return binder.options_.inline_functions && binder.stored_expressions_ == 0 && open_to_all &&
@@ -70,6 +74,7 @@ ExprPtr BindSimpleBody(Binder& binder, const catalog::RoutineDescriptor& routine
   Binder inner(options);
   inner.open_routines_ = binder.open_routines_;
   inner.open_routines_.push_back(routine.oid);
+  inner.open_policies_ = binder.open_policies_;
   try {
     inner.BindStatement(*parsed->front().statement);
     const Query& query = *inner.out_->select;
@@ -85,6 +90,11 @@ ExprPtr BindSimpleBody(Binder& binder, const catalog::RoutineDescriptor& routine
         sql::Coerce(sql::Clone(*query.outputs[0].expr), call.type, sql::CastContext::kAssignment),
         -1);
     for (const sql::TypeOid type : inner.out_->types) binder.NoteType(type);
+    for (const RequiredPrivilege& required : inner.out_->privileges) {
+      if (required.privileges == kNeedsExecute) binder.out_->privileges.push_back(required);
+    }
+    if (inner.out_->code.policies_catalog != 0)
+      binder.out_->code.policies_catalog = inner.out_->code.policies_catalog;
     return body;
   } catch (const BindFailure&) {
     return nullptr;  // the call reports it, with its context

@@ -11,6 +11,7 @@
 #include "writer-node/binder/bound_walk.h"
 #include "writer-node/binder/guard.h"
 #include "writer-node/binder/views.h"
+#include "writer-node/catalog/past.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/parser/parser.h"
@@ -80,6 +81,7 @@ class PolicySet {
   const catalog::Oid role_;
 };
 
+// Returns whether the statement needs SELECT on its target, and so must pass the policies for that.
 bool ReadsTarget(const Binder& binder, BoundModify* modify) {
   std::set<int> used;
   From* target =
@@ -92,8 +94,44 @@ bool ReadsTarget(const Binder& binder, BoundModify* modify) {
     if (*e != nullptr) CollectColumns(*binder.out_, **e, &used);
   });
   const auto is_used = [&used](const BoundColumn& column) { return used.contains(column.id); };
-  return std::ranges::any_of(modify->old_columns, is_used) ||
+  // Whether there is a conflict tells something about the arbiter's columns.
+  const bool has_arbiter = modify->on_conflict != ConflictAction::kError && !modify->any_arbiter;
+  return has_arbiter || binder.table_oids_read_.contains(modify->table->oid) ||
+         std::ranges::any_of(modify->old_columns, is_used) ||
          std::ranges::any_of(modify->new_columns, is_used);
+}
+
+// The scan tests From::policy before anything else. The planner chooses indexes by ordinary
+// conditions, so the simple ones are given to it a second time.
+ExprPtr PartsForIndexes(const std::vector<ExprPtr>& conditions) {
+  std::vector<ExprPtr> parts;
+  for (const ExprPtr& part : conditions) {
+    const bool simple =
+        part->kind == sql::ExprKind::kCall && !part->function->op.empty() && sql::HasColumns(*part);
+    if (simple && !sql::HasSubplans(*part) && !sql::IsVolatile(*part))
+      parts.push_back(sql::Clone(*part));
+  }
+  return parts.empty() ? nullptr : sql::MakeAnd(std::move(parts));
+}
+
+ExprPtr AllOf(ExprPtr first, ExprPtr second) {
+  if (first == nullptr || second == nullptr) return std::move(first != nullptr ? first : second);
+  std::vector<ExprPtr> both;
+  sql::SplitConjuncts(std::move(first), &both);
+  sql::SplitConjuncts(std::move(second), &both);
+  return sql::MakeAnd(std::move(both));
+}
+
+ExprPtr IsTrue(ExprPtr condition) {
+  ExprPtr test =
+      sql::MakeUnary(sql::ExprKind::kBooleanTest, std::move(condition), {sql::oid::kBool});
+  test->test = sql::BooleanTest::kTrue;
+  return test;
+}
+
+// AND goes on after NULL, and `second` must not see a row that `first` hides.
+ExprPtr InOrder(ExprPtr first, ExprPtr second) {
+  return AllOf(first != nullptr ? IsTrue(std::move(first)) : nullptr, std::move(second));
 }
 
 }  // namespace
@@ -101,6 +139,7 @@ bool ReadsTarget(const Binder& binder, BoundModify* modify) {
 bool IsRestricted(Binder& binder, const catalog::TableDescriptor& table, catalog::Oid role) {
   if (!table.row_security || binder.defining_view_) return false;
   binder.out_->code.policies_catalog = binder.catalog_.number();
+  if (catalog::WasDropped(binder.catalog_, table)) return false;  // only its owner may read it
   if (!catalog::RoleAccess(binder.catalog_, role != 0 ? role : binder.options_.role)
            .IsSubjectToPolicies(table))
     return false;
@@ -111,29 +150,39 @@ bool IsRestricted(Binder& binder, const catalog::TableDescriptor& table, catalog
 void RestrictRows(Binder& binder, From* from, char command, bool reads) {
   if (!IsRestricted(binder, *from->table, from->check_as)) return;
   PolicySet policies(binder, from->table, from->check_as);
-  std::vector<ExprPtr> all, for_indexes;
+  std::vector<ExprPtr> all;
   for (const char each : reads ? std::string{command, 'r'} : std::string{command}) {
     for (auto& [name, condition] : policies.Conditions(each, /*with_check=*/false, from->columns))
       sql::SplitConjuncts(std::move(condition), &all);
   }
-  // The scan tests From::policy before anything else. The planner chooses indexes by ordinary
-  // conditions, so the simple ones are given to it a second time.
-  for (const ExprPtr& part : all) {
-    const bool simple =
-        part->kind == sql::ExprKind::kCall && !part->function->op.empty() && sql::HasColumns(*part);
-    if (simple && !sql::HasSubplans(*part) && !sql::IsVolatile(*part))
-      for_indexes.push_back(sql::Clone(*part));
-  }
+  from->filter = PartsForIndexes(all);
   from->policy = sql::MakeAnd(std::move(all));
-  from->filter = for_indexes.empty() ? nullptr : sql::MakeAnd(std::move(for_indexes));
 }
 
-void ApplyPolicies(Binder& binder, BoundModify* modify, catalog::Oid role) {
+void ApplyBarriers(std::vector<ExprPtr> conditions, BoundModify* modify) {
+  From& target = *modify->from[0];
+  ExprPtr barrier = std::move(target.policy);
+  for (ExprPtr& condition : conditions) {
+    std::vector<ExprPtr> parts;
+    sql::SplitConjuncts(std::move(condition), &parts);
+    target.filter = AllOf(std::move(target.filter), PartsForIndexes(parts));
+    barrier = InOrder(std::move(barrier), sql::MakeAnd(std::move(parts)));
+  }
+  if (target.kind == FromKind::kTable) {
+    target.policy = std::move(barrier);
+    return;
+  }
+  // Triggers change the rows of a view below. As one condition, its parts keep their order.
+  target.filter = nullptr;
+  modify->where = IsTrue(InOrder(std::move(barrier), std::move(modify->where)));
+}
+
+void ApplyPolicies(Binder& binder, BoundModify* modify, catalog::Oid role, bool behind_barrier) {
   using enum PolicyCheck::Moment;
   if (!IsRestricted(binder, *modify->table, role)) return;
   const ModifyKind kind = modify->kind;
   const bool upserts = modify->on_conflict == ConflictAction::kUpdate;
-  const bool reads = ReadsTarget(binder, modify) || upserts;
+  const bool reads = ReadsTarget(binder, modify) || upserts || behind_barrier;
   if (kind == ModifyKind::kMerge) {
     RestrictRows(binder, modify->from[0]->right.get(), 'r', false);
   } else if (kind != ModifyKind::kInsert) {

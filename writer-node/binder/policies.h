@@ -19,8 +19,12 @@ sql::SqlResult<catalog::ViewDefinition> DefinePolicyCondition(const catalog::Tab
 // of pg_policy.polcmd. With `reads`, those for SELECT apply as well. Throws BindFailure.
 void RestrictRows(Binder& binder, From* from, char command, bool reads);
 // Restricts the target of a statement that is otherwise bound, and adds the checks of its new rows.
-// `role` is the view owner whose policies apply, or 0. Throws BindFailure.
-void ApplyPolicies(Binder& binder, BoundModify* modify, catalog::Oid role);
+// `role` is the view owner whose policies apply, or 0. `behind_barrier` says that ApplyBarriers()
+// follows, whose conditions read the rows. Throws BindFailure.
+void ApplyPolicies(Binder& binder, BoundModify* modify, catalog::Oid role, bool behind_barrier);
+// Makes an UPDATE or DELETE test the conditions of security barriers in this order, after the
+// policies and before its own.
+void ApplyBarriers(std::vector<ExprPtr> conditions, BoundModify* modify);
 // Returns whether any policies apply, and records that the statement depends on the answer.
 bool IsRestricted(Binder& binder, const catalog::TableDescriptor& table, catalog::Oid role);
 

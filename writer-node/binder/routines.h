@@ -18,6 +18,9 @@ namespace borealis::binder {
 // passed parameter: defaults are filled in, and variadic arguments are one array.
 struct UserFunction : sql::Function {
   catalog::RoutinePtr descriptor;
+  // Where the call stands: in text that others may have written, and in a policy.
+  bool foreign_call = false;
+  bool in_policy = false;
 };
 
 // Returns the built-in function that a function of LANGUAGE internal stands for: the one that its

@@ -89,8 +89,9 @@ std::vector<ViewTarget::Column> ViewTarget::Unfold(const catalog::TableDescripto
     if (modify->kind != ModifyKind::kDelete && (check_all || !check.empty())) {
       modify->view_checks.emplace_back(view.name, sql::Clone(*query->where));
     }
-    filters_.push_back(std::move(query->where));
+    filters_.emplace_back(view.name, std::move(query->where));
   }
+  if (query->barrier) barrier_filters_ = filters_.size();
   std::vector<Column> out(query->visible);
   for (size_t i = 0; i < out.size(); ++i) {
     ExprPtr& value = query->outputs[i].expr;
@@ -167,7 +168,7 @@ void ViewTarget::Substitute(ExprPtr* expr) const {
   });
 }
 
-void ViewTarget::Finish(BoundModify* modify) {
+std::vector<ExprPtr> ViewTarget::Finish(BoundModify* modify) {
   Statement& statement = *binder_.statement();
   std::set<int> used;
   ForEachExpr(modify, [&](ExprPtr* e) {
@@ -183,9 +184,17 @@ void ViewTarget::Finish(BoundModify* modify) {
   };
   ForEachExpr(modify, substitute);
   for (Subquery& subquery : statement.subqueries) ForEachExpr(subquery.query.get(), substitute);
-  if (modify->kind == ModifyKind::kInsert) return;
-  if (modify->where != nullptr) filters_.push_back(std::move(modify->where));
-  if (!filters_.empty()) modify->where = sql::MakeAnd(std::move(filters_));
+  if (modify->kind == ModifyKind::kInsert) {
+    if (modify->on_conflict == ConflictAction::kUpdate)
+      modify->conflict_view_checks = std::move(filters_);
+    return {};
+  }
+  std::vector<ExprPtr> barriers, others;
+  for (size_t i = 0; i < filters_.size(); ++i)
+    (i < barrier_filters_ ? barriers : others).push_back(std::move(filters_[i].second));
+  if (modify->where != nullptr) others.push_back(std::move(modify->where));
+  if (!others.empty()) modify->where = sql::MakeAnd(std::move(others));
+  return barriers;
 }
 
 }  // namespace borealis::binder

@@ -37,7 +37,8 @@ class ViewTarget {
   // Replaces the columns of the view's rows by what they stand for.
   void Substitute(ExprPtr* expr) const;
   // Substitutes throughout the statement, and restricts it to the rows that the view shows.
-  void Finish(BoundModify* modify);
+  // Returns the conditions that are left to ApplyBarriers(), from the innermost view on.
+  std::vector<ExprPtr> Finish(BoundModify* modify);
 
  private:
   // A column of one of the nested views, or of the table.
@@ -63,7 +64,9 @@ class ViewTarget {
   std::vector<BoundColumn> table_row_;
   std::vector<Column> columns_;
   std::vector<Level> levels_;  // parallel to Column::ids
-  std::vector<ExprPtr> filters_;
+  // The name of each view that has a WHERE, with that condition, from the innermost on.
+  std::vector<std::pair<std::string, ExprPtr>> filters_;
+  size_t barrier_filters_ = 0;  // so many of them belong to a security barrier, or lie below one
   std::map<size_t, const catalog::ColumnDescriptor*> defaults_;  // by position in the table
   std::map<int, ExprPtr> stands_for_;                            // by column number
   std::map<int, size_t> shown_;  // column numbers of AddRow(), with their positions in the view

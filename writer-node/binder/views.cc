@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/sql/io.h"
+#include "writer-node/binder/foreign_text.h"
 #include "writer-node/binder/guard.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/catalog/virtual_tables.h"
@@ -14,27 +15,26 @@
 namespace borealis::binder {
 namespace {
 
-bool HasViewOption(const catalog::TableDescriptor& view, std::string_view name) {
-  return std::ranges::any_of(view.options, [&](const catalog::NamedValue& option) {
-    if (option.name != name) return false;
-    const auto value = sql::TextInput({sql::oid::kBool, -1}, option.value);
-    return value.ok() && value->is_true();
-  });
+// Returns whose privileges count for what the view reads; 0 for the current role.
+catalog::Oid RoleWithin(Binder& binder, const catalog::TableDescriptor& view) {
+  if (HasViewOption(view, "security_invoker")) return 0;
+  return LendsRights(binder, view) ? view.owner : binder.check_as_;
 }
 
-// Makes the binder resolve names as they were when the view was defined, while it lives.
+// Makes the binder resolve names as they were when a view or a table's policy was defined, while it
+// lives. `role` becomes Binder::check_as_.
 class InsideView {
  public:
   InsideView(Binder& binder, const catalog::TableDescriptor& view,
-             const catalog::PinnedQuery& definition)
+             const catalog::PinnedQuery& definition, catalog::Oid role)
       : binder_(binder),
         search_path_(std::exchange(binder.options_.search_path, definition.search_path)),
         path_(std::exchange(binder.path_, EffectivePath(definition.search_path))),
-        check_as_(std::exchange(binder.check_as_,
-                                HasViewOption(view, "security_invoker") ? 0 : view.owner)),
+        check_as_(std::exchange(binder.check_as_, role)),
+        author_(std::exchange(binder.foreign_author_, ForeignAuthorWithin(binder, view.owner))),
         view_(std::exchange(binder.view_, &definition)),
         names_(binder.out_->names.size()) {
-    binder.open_views_.push_back(view.oid);
+    binder.open_views_.push_back(view.is_view() ? view.oid : 0);
   }
   InsideView(const InsideView&) = delete;
   InsideView& operator=(const InsideView&) = delete;
@@ -42,6 +42,7 @@ class InsideView {
     binder_.options_.search_path = std::move(search_path_);
     binder_.path_ = std::move(path_);
     binder_.check_as_ = check_as_;
+    binder_.foreign_author_ = author_;
     binder_.view_ = view_;
     binder_.open_views_.pop_back();
     // The plan cache would look these up along the reader's path.
@@ -53,6 +54,7 @@ class InsideView {
   std::vector<std::string> search_path_;
   std::vector<std::string> path_;
   catalog::Oid check_as_;
+  catalog::Oid author_;
   const catalog::PinnedQuery* view_;
   size_t names_;
 };
@@ -102,6 +104,29 @@ std::vector<ViewDependency> DependenciesOf(const catalog::PinnedQuery& definitio
 }
 
 }  // namespace
+
+bool HasViewOption(const catalog::TableDescriptor& view, std::string_view name) {
+  return std::ranges::any_of(view.options, [&](const catalog::NamedValue& option) {
+    if (option.name != name) return false;
+    const auto value = sql::TextInput({sql::oid::kBool, -1}, option.value);
+    return value.ok() && value->is_true();
+  });
+}
+
+void CheckPinnedColumns(const Binder& binder, const catalog::TableDescriptor& table,
+                        const catalog::PinnedRelation& pinned) {
+  const catalog::Present* const present = binder.catalog_.present();
+  const catalog::TablePtr today = present ? present->catalog->FindTable(table.id) : nullptr;
+  if (today == nullptr) return;
+  for (const catalog::PinnedColumn& column : pinned.columns) {
+    const catalog::ColumnDescriptor* const now = today->FindColumn(column.id);
+    const catalog::ColumnDescriptor* const then = table.FindColumn(column.id);
+    if (!column.used || now == nullptr || (then != nullptr && then->type_oid == now->type_oid))
+      continue;
+    Fail("55000", "cannot apply today's views and policies to the past of \"" + table.name + "\"",
+         -1, "", "They use column \"" + now->name + "\", which was missing or had another type.");
+  }
+}
 
 DefinedView DefineView(Binder& binder, const parser::SelectStmt& query, int name_location) {
   const std::string_view text = binder.options_.text;
@@ -158,7 +183,7 @@ QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view) {
   if (parsed.size() != 1 || parsed[0].statement->kind != parser::StatementKind::kSelect) {
     Fail("XX001", "the definition of view \"" + view.name + "\" is not a query");
   }
-  const InsideView inside(binder, view, *definition);
+  const InsideView inside(binder, view, *definition, RoleWithin(binder, view));
   try {
     QueryPtr query = binder.BindSelect(static_cast<const parser::SelectStmt&>(*parsed[0].statement),
                                        nullptr, false);
@@ -187,6 +212,7 @@ ExprPtr BindStoredCondition(Binder& binder, const std::string& stored,
 
   // The table comes first in the text. It and its columns have the names that they had then.
   const catalog::PinnedRelation& pinned = definition->relations[0];
+  CheckPinnedColumns(binder, *table, pinned);
   Scope scope(nullptr);
   ScopeRelation& relation = scope.relations.emplace_back();
   relation.alias = pinned.name;
@@ -201,9 +227,7 @@ ExprPtr BindStoredCondition(Binder& binder, const std::string& stored,
   }
   scope.unqualified = relation.columns;
 
-  catalog::TableDescriptor as_view;
-  as_view.owner = role;
-  const InsideView inside(binder, as_view, *definition);
+  const InsideView inside(binder, *table, *definition, role);
   try {
     return binder.BindPredicate(*static_cast<const parser::SelectStmt&>(*parsed[0].statement).where,
                                 &scope, Clause::kWhere);

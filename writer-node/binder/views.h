@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "writer-node/binder/binder.h"
+#include "writer-node/catalog/view_definition.h"
 
 namespace borealis::binder {
 
@@ -42,5 +43,11 @@ sql::ExprPtr BindStoredCondition(Binder& binder, const std::string& stored,
 
 // Returns a view as an item of FROM. Defined in bind_from.cc.
 FromPtr ViewAsFrom(Binder& binder, const catalog::TablePtr& view, const std::string& alias);
+
+// Returns whether a Boolean option, such as security_barrier, is set.
+bool HasViewOption(const catalog::TableDescriptor& view, std::string_view name);
+// Fails with 55000 if a table of the past lacks a column that a view or policy of today uses.
+void CheckPinnedColumns(const Binder& binder, const catalog::TableDescriptor& table,
+                        const catalog::PinnedRelation& pinned);
 
 }  // namespace borealis::binder

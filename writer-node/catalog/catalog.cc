@@ -211,7 +211,7 @@ Result<SnapshotPtr> Catalog::ForTxn(txn::Txn* txn) {
                        manager_->storage()->ReadIndex(txn->options().quorum_wait));
       ASSIGN_OR_RETURN(const SnapshotPtr today, At(now));
       ASSIGN_OR_RETURN(const SnapshotPtr then, At(version));
-      ASSIGN_OR_RETURN(SnapshotPtr past, WithRulesOfToday(then, today));
+      ASSIGN_OR_RETURN(SnapshotPtr past, WithRulesOfToday(then, {today, now, version}));
       txn->overlay() = std::make_shared<Overlay>(Overlay{0, nullptr, {}, std::move(past)});
     }
     return static_cast<Overlay*>(txn->overlay().get())->result;

@@ -18,9 +18,25 @@ void MergeAclItem(std::vector<AclItem>* acl, const AclItem& item) {
   acl->push_back(item);
 }
 
-// These system tables hold password verifiers or samples of other roles' data.
+// PostgreSQL grants PUBLIC nothing on these system tables. They hold password verifiers, samples
+// of other roles' data, or the server's configuration.
 bool IsSecretSystemTable(std::string_view name) {
-  return name == "pg_authid" || name == "pg_shadow" || name == "pg_statistic";
+  constexpr std::string_view kSecret[] = {"pg_authid",
+                                          "pg_config",
+                                          "pg_file_settings",
+                                          "pg_hba_file_rules",
+                                          "pg_ident_file_mappings",
+                                          "pg_largeobject",
+                                          "pg_replication_origin_status",
+                                          "pg_shadow",
+                                          "pg_statistic",
+                                          "pg_statistic_ext_data",
+                                          "pg_user_mapping"};
+  return std::ranges::count(kSecret, name) > 0;
+}
+
+bool NeedsStatisticsRole(std::string_view name) {
+  return name == "pg_backend_memory_contexts" || name == "pg_shmem_allocations";
 }
 
 }  // namespace
@@ -91,6 +107,13 @@ sql::SqlStatus PermissionDenied(std::string_view kind, std::string_view name) {
   return {"42501", "permission denied for " + std::string(kind) + " " + std::string(name)};
 }
 
+sql::SqlStatus ExecuteDenied(const RoutineDescriptor& routine) {
+  return PermissionDenied(routine.kind == RoutineKind::kProcedure   ? "procedure"
+                          : routine.kind == RoutineKind::kAggregate ? "aggregate"
+                                                                    : "function",
+                          routine.name);
+}
+
 std::string_view RelationKindName(RelationKind kind) {
   switch (kind) {
     case RelationKind::kView:
@@ -126,18 +149,25 @@ RoleAccess::RoleAccess(const CatalogSnapshot& catalog, Oid role) : catalog_(cata
   if (!superuser_) inherited_ = RolesOf(catalog, role, /*inherited=*/true);
 }
 
+RoleAccess::RoleAccess(const CatalogSnapshot& catalog, const Rights& rights)
+    : RoleAccess(catalog, rights.confined ? 0 : rights.role) {
+  role_ = rights.role;
+  confined_ = rights.confined;
+}
+
 bool RoleAccess::HasPrivilegesOf(Oid role) const {
   return superuser_ || std::ranges::find(inherited_, role) != inherited_.end();
 }
 
 bool RoleAccess::IsMemberOf(Oid role) const {
-  if (superuser_) return true;
+  if (superuser_ || role == role_) return true;
+  if (confined_) return false;
   const std::vector<Oid> roles = RolesOf(catalog_, role_, /*inherited=*/false);
   return std::ranges::find(roles, role) != roles.end();
 }
 
 bool RoleAccess::IsAdminOf(Oid role) const {
-  if (superuser_) return true;
+  if (superuser_ || confined_) return superuser_;
   for (const Oid oid : RolesOf(catalog_, role_, /*inherited=*/false)) {
     const RolePtr member = catalog_.FindRoleByOid(oid);
     if (member == nullptr) continue;
@@ -172,8 +202,16 @@ uint32_t RoleAccess::GrantOptions(AclKind kind, const Acl& acl, Oid owner) const
 uint32_t RoleAccess::On(const TableDescriptor& table) const {
   if (superuser_) return AllPrivileges(AclKind::kRelation);
   uint32_t privileges = HasPrivilegesOf(kReadAllDataRoleOid) ? kSelectPrivilege : 0;
-  if (table.is_virtual) return IsSecretSystemTable(table.name) ? privileges : kSelectPrivilege;
-  if (unrestricted()) return AllPrivileges(AclKind::kRelation);
+  if (table.is_virtual) {
+    const bool closed = IsSecretSystemTable(table.name) ||
+                        (NeedsStatisticsRole(table.name) && !HasPrivilegesOf(kReadAllStatsRoleOid));
+    return closed ? privileges : kSelectPrivilege;
+  }
+  // A trigger would see the rows that policies hide.
+  if (unrestricted()) {
+    if (!table.row_security) return AllPrivileges(AclKind::kRelation);
+    privileges = AllPrivileges(AclKind::kRelation) & ~kTriggerPrivilege;
+  }
   if (HasPrivilegesOf(kWriteAllDataRoleOid)) {
     privileges |= kInsertPrivilege | kUpdatePrivilege | kDeletePrivilege;
   }
@@ -207,8 +245,7 @@ uint32_t RoleAccess::On(const TypeDescriptor& type) const {
 }
 
 uint32_t RoleAccess::On(const RoutineDescriptor& routine) const {
-  return unrestricted() ? kExecutePrivilege
-                        : Granted(AclKind::kFunction, routine.acl, routine.owner);
+  return superuser_ ? kExecutePrivilege : Granted(AclKind::kFunction, routine.acl, routine.owner);
 }
 
 // Policies count in a database that enforces no privileges too: release 0.1 had none to keep.
@@ -228,8 +265,13 @@ uint32_t RoleAccess::On(const DatabaseDescriptor& database) const {
 
 sql::SqlStatus RoleAccess::RequireOwner(Oid owner, std::string_view kind,
                                         std::string_view name) const {
-  if (Owns(owner)) return {};
+  if (HasPrivilegesOf(owner)) return {};
   return {"42501", "must be owner of " + std::string(kind) + " " + std::string(name)};
+}
+
+sql::SqlStatus RoleAccess::RequireMayAlter(Oid owner, std::string_view kind,
+                                           std::string_view name) const {
+  return MayAlter(owner) ? sql::SqlStatus() : RequireOwner(owner, kind, name);
 }
 
 sql::SqlStatus RoleAccess::RequireMemberOf(Oid role) const {
@@ -242,6 +284,13 @@ sql::SqlStatus RoleAccess::RequireOnSchema(Oid schema, uint32_t privileges) cons
   const SchemaDescriptor* found = catalog_.FindSchemaByOid(schema);
   if (found == nullptr || (On(*found) & privileges) == privileges) return {};
   return PermissionDenied("schema", found->name);
+}
+
+sql::SqlStatus RoleAccess::RequireOwnIfTemporary(std::string_view schema,
+                                                 std::string_view own) const {
+  const SchemaDescriptor* found = catalog_.FindSchema(schema);
+  if (superuser_ || found == nullptr || !found->temporary_of || schema == own) return {};
+  return PermissionDenied("schema", schema);
 }
 
 sql::SqlStatus RoleAccess::RequireOnTable(const TableDescriptor& table, uint32_t privileges) const {

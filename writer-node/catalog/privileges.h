@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/sql/error.h"
+#include "writer-node/catalog/rights.h"
 #include "writer-node/catalog/snapshot.h"
 
 namespace borealis::catalog {
@@ -45,6 +46,7 @@ void ChangeAclOwner(Acl* acl, Oid old_owner, Oid new_owner);
 
 // Returns 42501 "permission denied for <kind> <name>"; `kind` is "table", "schema" and so on.
 sql::SqlStatus PermissionDenied(std::string_view kind, std::string_view name);
+sql::SqlStatus ExecuteDenied(const RoutineDescriptor& routine);
 // Returns "table", "view", "materialized view" or "type".
 std::string_view RelationKindName(RelationKind kind);
 
@@ -53,11 +55,13 @@ std::string_view RelationKindName(RelationKind kind);
 class RoleAccess {
  public:
   RoleAccess(const CatalogSnapshot& catalog, Oid role);
+  // Confined code has the privileges of PUBLIC, and is a member of no other role.
+  RoleAccess(const CatalogSnapshot& catalog, const Rights& rights);
 
   Oid role() const { return role_; }
   bool superuser() const { return superuser_; }
-  // Returns whether nothing in this database is denied: to a superuser, or to any role where the
-  // database does not enforce privileges.
+  // Returns whether the role may use all tables, sequences, types and schemas: a superuser may,
+  // and any role in an open database, which is one that does not enforce privileges.
   bool unrestricted() const { return superuser_ || !catalog_.database().enforce_privileges; }
 
   // ---- roles; all are true for a superuser
@@ -66,7 +70,9 @@ class RoleAccess {
   bool IsAdminOf(Oid role) const;
 
   // ---- objects in the database. The masks have all privileges that the role holds.
-  bool Owns(Oid owner) const { return unrestricted() || HasPrivilegesOf(owner); }
+  // Returns whether it may alter a table, sequence or type. Whatever lends its owner's rights, as a
+  // view or a routine does, takes HasPrivilegesOf() in an open database too.
+  bool MayAlter(Oid owner) const { return unrestricted() || HasPrivilegesOf(owner); }
   uint32_t On(const TableDescriptor& table) const;
   // Includes the privileges on the whole table.
   uint32_t On(const TableDescriptor& table, const ColumnDescriptor& column) const;
@@ -85,9 +91,12 @@ class RoleAccess {
 
   // ---- checks that fail with 42501 and PostgreSQL's message
   sql::SqlStatus RequireOwner(Oid owner, std::string_view kind, std::string_view name) const;
+  sql::SqlStatus RequireMayAlter(Oid owner, std::string_view kind, std::string_view name) const;
   sql::SqlStatus RequireMemberOf(Oid role) const;
   // `privileges` is kUsagePrivilege or kCreatePrivilege.
   sql::SqlStatus RequireOnSchema(Oid schema, uint32_t privileges) const;
+  // Only a superuser may use the temporary schema of another session. `own` is that of this one.
+  sql::SqlStatus RequireOwnIfTemporary(std::string_view schema, std::string_view own) const;
   sql::SqlStatus RequireOnTable(const TableDescriptor& table, uint32_t privileges) const;
   sql::SqlStatus RequireOnDatabase(uint32_t privileges) const;
 
@@ -95,6 +104,7 @@ class RoleAccess {
   const CatalogSnapshot& catalog_;
   Oid role_;
   bool superuser_ = false;
+  bool confined_ = false;
   std::vector<Oid> inherited_;  // the role itself first
 };
 

@@ -54,7 +54,9 @@ CatalogSnapshot::CatalogSnapshot()
 CatalogSnapshot::CatalogSnapshot(std::shared_ptr<const ClusterContents> cluster, Oid database)
     : cluster_(std::move(cluster)),
       database_(FindOrNull(cluster_->databases, database)),
-      contents_(FindOrNull(cluster_->contents, database)) {
+      contents_(FindOrNull(cluster_->contents, database)),
+      present_(cluster_->present) {
+  if (present_.catalog != nullptr) present_.catalog = present_.catalog->ForDatabase(database);
   if (database_ == nullptr) {
     DatabaseDescriptor missing;
     missing.oid = database;
@@ -240,10 +242,12 @@ bool CatalogSnapshot::Concerns(ByteView key) {
   return std::ranges::find(kSnapshotTables, prefix->table) != std::end(kSnapshotTables);
 }
 
-Result<SnapshotPtr> CatalogSnapshot::With(const std::vector<Change>& changes) const {
+Result<SnapshotPtr> CatalogSnapshot::With(const std::vector<Change>& changes,
+                                          const Present* present) const {
   static std::atomic<uint64_t> last_number{0};
   auto next = std::make_shared<ClusterContents>(*cluster_);
   next->number = ++last_number;
+  if (present != nullptr) next->present = *present;
   next->views.clear();
   next->partition_maps.clear();
   for (const Change& change : changes) RETURN_IF_ERROR(next->Apply(change));

@@ -40,6 +40,15 @@ struct IndexRef {
   IndexId index;
 };
 
+class CatalogSnapshot;
+
+// Ties a catalog of the past to that of today (past.h).
+struct Present {
+  std::shared_ptr<const CatalogSnapshot> catalog;
+  Version version;
+  Version past_version;
+};
+
 struct ClusterContents;
 struct DatabaseContents;
 class PartitionMap;
@@ -62,6 +71,8 @@ class CatalogSnapshot {
   std::shared_ptr<const CatalogSnapshot> ForDatabase(Oid database) const;
   const DatabaseDescriptor& database() const { return *database_; }
   bool database_exists() const { return FindDatabaseByOid(database_->oid) != nullptr; }
+  // Returns null unless this is a catalog for reading the past. Today's shows the same database.
+  const Present* present() const { return present_.catalog != nullptr ? &present_ : nullptr; }
 
   // Null when there is none. Relations of every RelationKind are found, and the virtual tables
   // (pg_catalog, information_schema) as well.
@@ -126,7 +137,8 @@ class CatalogSnapshot {
   // same database. Rows of other tables are ignored. kCorruption, kUnsupported when a row does not
   // decode.
   using Change = std::pair<ByteView, std::optional<ByteView>>;
-  Result<std::shared_ptr<const CatalogSnapshot>> With(const std::vector<Change>& changes) const;
+  Result<std::shared_ptr<const CatalogSnapshot>> With(const std::vector<Change>& changes,
+                                                      const Present* present = nullptr) const;
   // Whether With() would change anything for such a key.
   static bool Concerns(ByteView key);
 
@@ -134,6 +146,7 @@ class CatalogSnapshot {
   std::shared_ptr<const ClusterContents> cluster_;
   DatabasePtr database_;
   std::shared_ptr<const DatabaseContents> contents_;
+  Present present_;
 };
 
 using SnapshotPtr = std::shared_ptr<const CatalogSnapshot>;

@@ -55,6 +55,7 @@ struct ClusterContents {
   std::map<Oid, StaleLinks> stale_links;
 
   uint64_t number = 0;
+  Present present;  // without a catalog, unless this is one for reading the past
   SharedMap<Oid, RolePtr> roles;
   SharedMap<Oid, DatabasePtr> databases;
   SharedMap<Oid, std::shared_ptr<const DatabaseContents>> contents;

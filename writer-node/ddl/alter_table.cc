@@ -111,7 +111,10 @@ SqlStatus SetTableOptions(Context&, TableDescriptor* table, const AlterCommand& 
 template <typename T>
 SqlStatus TransferOwnership(Context& c, const AlterCommand& command, T* object) {
   SQL_ASSIGN_OR_RETURN(const Oid owner, c.FindOwner(command.owner));
-  if (owner != object->owner && !c.access().unrestricted()) {
+  if (owner != object->owner && !c.access().superuser()) {
+    constexpr bool kIsTable = std::is_same_v<T, TableDescriptor>;
+    SQL_RETURN_IF_ERROR(
+        c.access().RequireOwner(object->owner, kIsTable ? "table" : "sequence", object->name));
     SQL_RETURN_IF_ERROR(c.access().RequireMemberOf(owner));
     SQL_RETURN_IF_ERROR(catalog::RoleAccess(c.catalog(), owner)
                             .RequireOnSchema(object->schema_oid, catalog::kCreatePrivilege));

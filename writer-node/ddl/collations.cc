@@ -57,7 +57,7 @@ SqlResult<catalog::CollationPtr> OpenCollation(Context& c, const parser::Relatio
   for (const std::string& schema : schemas) {
     catalog::CollationPtr found = c.catalog().FindCollation(schema, name.name);
     if (found == nullptr) continue;
-    SQL_RETURN_IF_ERROR(c.access().RequireOwner(found->owner, "collation", name.name));
+    SQL_RETURN_IF_ERROR(c.access().RequireMayAlter(found->owner, "collation", name.name));
     return found;
   }
   if (missing_ok) return catalog::CollationPtr();

@@ -4,6 +4,7 @@
 
 #include "common/sql/io.h"
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/ddl/code_services.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/parser/parser.h"
@@ -80,6 +81,19 @@ SqlStatus Context::Refresh() {
   return {};
 }
 
+catalog::Rights Context::rights() const {
+  CodeServices* const code = host_.code();
+  catalog::Rights rights = code != nullptr ? code->rights() : catalog::Rights();
+  rights.role = role();
+  return rights;
+}
+
+// A host without a session runs no function of a user.
+SqlStatus Context::RunWith(const catalog::Rights& rights, const Work& work) {
+  CodeServices* const code = host_.code();
+  return code != nullptr ? code->RunWith(rights, work) : work();
+}
+
 void Context::EnterSchema(const SchemaDescriptor& schema) {
   entered_ = schema;
 }
@@ -88,6 +102,7 @@ binder::BindOptions Context::StoredOptions() const {
   binder::BindOptions stored = options_;
   stored.search_path = {"public"};
   stored.temp_schema.clear();
+  stored.stored_text = true;
   stored.text = {};
   return stored;
 }
@@ -125,6 +140,7 @@ SqlResult<std::vector<std::string>> Context::SchemasFor(const parser::RelationNa
   if (!name.schema.empty()) {
     const SchemaDescriptor* schema = catalog().FindSchema(name.schema);
     if (schema != nullptr) {
+      SQL_RETURN_IF_ERROR(access().RequireOwnIfTemporary(name.schema, options_.temp_schema));
       SQL_RETURN_IF_ERROR(access().RequireOnSchema(schema->oid, catalog::kUsagePrivilege));
     } else if (!missing_ok) {
       return SqlStatus("3F000", "schema " + Quoted(name.schema) + " does not exist");
@@ -188,7 +204,15 @@ SqlStatus Context::RequireUserTable(const TableDescriptor& table) const {
 SqlStatus Context::RequireOwner(const Relation& relation) const {
   if (relation.table != nullptr) SQL_RETURN_IF_ERROR(RequireUserTable(*relation.table));
   const Oid owner = relation.sequence ? relation.sequence->owner : relation.table->owner;
-  return access().RequireOwner(owner, KindName(relation.kind()), relation.name());
+  const std::string kind = KindName(relation.kind());
+  // Whoever can alter one of these can make it show what it is there to hide.
+  if (relation.table != nullptr && (relation.table->is_view() || relation.table->row_security))
+    return access().RequireOwner(owner, kind, relation.name());
+  return access().RequireMayAlter(owner, kind, relation.name());
+}
+
+SqlStatus Context::RequireTrueOwner(const TableDescriptor& table) const {
+  return access().RequireOwner(table.owner, catalog::RelationKindName(table.kind), table.name);
 }
 
 SqlStatus Context::Lock(const TableDescriptor& table) {
@@ -216,6 +240,8 @@ SqlResult<TableDescriptor> Context::Edit(TableId table) {
 }
 
 SqlResult<Placement> Context::PlaceTemporary() {
+  if (rights().restricted)
+    return SqlStatus("42501", "cannot create temporary table within security-restricted operation");
   if ((access().On(catalog().database()) & catalog::kTemporaryPrivilege) == 0) {
     return SqlStatus("42501", "permission denied to create temporary tables in database " +
                                   Quoted(catalog().database().name));

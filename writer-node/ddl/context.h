@@ -77,7 +77,15 @@ class Context {
   catalog::Ddl& store() { return store_; }
   Oid role() const { return options_.role; }
   Oid database() const { return catalog().database().oid; }
-  catalog::RoleAccess access() const { return {catalog(), role()}; }
+  catalog::Rights rights() const;
+  catalog::RoleAccess access() const { return {catalog(), rights()}; }
+  // Does work that evaluates the stored expressions of an object, as a restricted operation with
+  // the rights of its owner. Whoever maintains a table may have more than those.
+  using Work = std::function<SqlStatus()>;
+  SqlStatus RunAsOwner(Oid owner, const Work& work) {
+    return RunWith(catalog::RightsOfMaintenance(catalog(), rights(), owner), work);
+  }
+  SqlStatus RunWith(const catalog::Rights& rights, const Work& work);
   // Returns the options for binding parts of the statement, and for binding stored expressions.
   const binder::BindOptions& options() const { return options_; }
   binder::BindOptions StoredOptions() const;
@@ -125,8 +133,11 @@ class Context {
   // Finds and locks a relation to change. With `if_exists`, a missing one is a notice and an empty
   // result.
   SqlResult<Relation> OpenRelation(const parser::RelationName& name, bool if_exists);
-  // Refuses system catalogs, other sessions' temporary relations, and those of another owner.
+  // Refuses system catalogs, other sessions' temporary relations, and those of another owner. An
+  // open database lets everybody alter all but views and tables with row-level security.
   SqlStatus RequireOwner(const Relation& relation) const;
+  // Makes no such exception.
+  SqlStatus RequireTrueOwner(const TableDescriptor& table) const;
   SqlStatus RequireUserTable(const TableDescriptor& table) const;
   // Sets the mode in which the statement locks what it changes. It is ACCESS EXCLUSIVE at first.
   void set_lock_mode(LockKind mode) { lock_mode_ = mode; }

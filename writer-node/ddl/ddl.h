@@ -54,7 +54,7 @@ class Host {
     return NoSession();
   }
   virtual sql::SqlStatus RunQuery(const parser::Statement& query, std::string_view text,
-                                  catalog::Oid role, const RowSink& sink) {
+                                  const RowSink& sink) {
     return NoSession();
   }
 

@@ -126,7 +126,7 @@ class DomainEditor {
                            const sql::Expr* condition) {
     const std::string subject =
         "column " + Quoted(table.columns[position].name) + " of table " + Quoted(table.name);
-    return ForEachRow(c_, table, [&](const sql::Row& row) -> SqlStatus {
+    return ForEachRowAs(c_, domain_.owner, table, [&](const sql::Row& row) -> SqlStatus {
       if (condition == nullptr) {
         return row[position].is_null() ? SqlStatus("23502", subject + " contains null values")
                                        : SqlStatus();

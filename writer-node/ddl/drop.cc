@@ -31,7 +31,9 @@ SqlStatus RequiredBy(const Context& c, const std::string& what, const Object& ow
 Found FindRelationToDrop(Context& c, const parser::RelationName& name, ObjectKind kind) {
   const auto may_drop = [&](const Relation& found) -> SqlStatus {
     if (found.kind() != kind) return UseOtherDrop(found, kind);
-    SQL_RETURN_IF_ERROR(c.RequireOwner(found));
+    // Unlike altering a view, dropping it gives no rights.
+    const bool shared_view = kind == ObjectKind::kView && c.access().unrestricted();
+    SQL_RETURN_IF_ERROR(shared_view ? c.RequireUserTable(*found.table) : c.RequireOwner(found));
     if (kind != ObjectKind::kTable || !found.table->is_partition()) return {};
     // Queries lock the parent before its partition.
     return c.Lock(*c.catalog().FindTable(found.table->parents[0]), LockKind::kAccessExclusive);

@@ -109,6 +109,20 @@ SqlStatus CheckImmutable(const sql::Expr& bound, RowExprUse use) {
   return message == nullptr || sql::IsImmutable(bound) ? SqlStatus() : SqlStatus("42P17", message);
 }
 
+// In an open database, whoever stores a call could otherwise have it made by a role that may.
+SqlStatus CheckMayStoreCalls(const Context& c, const sql::Expr& bound) {
+  if (c.catalog().database().enforce_privileges) return {};
+  SqlStatus status;
+  sql::Visit(bound, [&](const sql::Expr& node) {
+    const catalog::RoutinePtr routine =
+        node.routine != nullptr ? c.catalog().FindRoutineByOid(node.routine->oid) : nullptr;
+    if (routine != nullptr && !catalog::MayExecute(c.catalog(), c.rights(), *routine))
+      status = catalog::ExecuteDenied(*routine);
+    return status.ok();
+  });
+  return status;
+}
+
 // The name of a table, as a value, would follow neither its renames nor its columns.
 SqlStatus CheckNoWholeRow(const std::string& text, const RowExprTarget& target) {
   bool whole_row = false;
@@ -155,6 +169,7 @@ SqlResult<StoredExpr> StoreExpr(Context& c, const parser::Expr& expr, const RowE
   // Binding the text proves that the statements which use it later can.
   SQL_ASSIGN_OR_RETURN(out.bound, BindStored(c, out.sql, target));
   SQL_RETURN_IF_ERROR(CheckImmutable(*out.bound, target.use));
+  SQL_RETURN_IF_ERROR(CheckMayStoreCalls(c, *out.bound));
   SQL_RETURN_IF_ERROR(PinNamedObjects(c, out.sql));
   out.sql = LabelConstants(std::move(out.sql), *out.bound);
   return out;

@@ -77,8 +77,8 @@ struct RowsPage {
 };
 
 // Looks up the entries of the rows from the key `from` on. 23505 if another row has one of them.
-SqlResult<RowsPage> CompareRows(Context& c, const Relation& target, const Bytes& from,
-                                uint32_t rows_max) {
+SqlResult<RowsPage> LookUpEntries(Context& c, const Relation& target, const Bytes& from,
+                                  uint32_t rows_max) {
   const TableDescriptor& table = *target.table;
   const IndexDescriptor& index = *table.FindIndex(target.index);
   RowsPage page;
@@ -115,6 +115,16 @@ SqlResult<RowsPage> CompareRows(Context& c, const Relation& target, const Bytes&
   }
   page.rows = rows.rows.size();
   if (rows.more) page.next = rows.resume;
+  return page;
+}
+
+SqlResult<RowsPage> CompareRows(Context& c, const Relation& target, const Bytes& from,
+                                uint32_t rows_max) {
+  RowsPage page;
+  SQL_RETURN_IF_ERROR(c.RunAsOwner(target.table->owner, [&]() -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(page, LookUpEntries(c, target, from, rows_max));
+    return {};
+  }));
   return page;
 }
 

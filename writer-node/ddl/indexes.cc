@@ -142,11 +142,11 @@ SqlStatus ReindexMany(Context& c, const parser::ReindexStmt& statement) {
   if (statement.object) {
     const SchemaDescriptor* schema = c.catalog().FindSchema(name);
     if (schema == nullptr) return {"3F000", "schema " + Quoted(name) + " does not exist"};
-    SQL_RETURN_IF_ERROR(c.access().RequireOwner(schema->owner, "schema", name));
+    SQL_RETURN_IF_ERROR(c.access().RequireMayAlter(schema->owner, "schema", name));
   } else if (name != c.catalog().database().name) {
     return {"0A000", "can only reindex the currently open database"};
   } else {
-    SQL_RETURN_IF_ERROR(c.access().RequireOwner(c.catalog().database().owner, "database", name));
+    SQL_RETURN_IF_ERROR(c.access().RequireMayAlter(c.catalog().database().owner, "database", name));
   }
   for (const auto& [id, table] : c.catalog().tables()) {
     if (table->is_partitioned() || !c.RequireUserTable(*table).ok()) continue;

@@ -164,7 +164,7 @@ SqlStatus ValidatePartitionRows(Context& c, TableId id, bool is_default_beside) 
   for (const TablePtr& leaf : catalog::LeavesOf(c.catalog(), c.catalog().FindTable(id))) {
     SQL_ASSIGN_OR_RETURN(const std::vector<binder::PartitionCheck> checks,
                          binder::BindPartitionChecks(leaf, c.StoredOptions()));
-    SQL_RETURN_IF_ERROR(ForEachRow(c, *leaf, [&](const sql::Row& row) -> SqlStatus {
+    SQL_RETURN_IF_ERROR(ForEachRowAs(c, leaf->owner, *leaf, [&](const sql::Row& row) -> SqlStatus {
       SQL_ASSIGN_OR_RETURN(const bool within, binder::IsWithinBounds(checks, *c.eval(), row));
       if (within) return {};
       const std::string message = is_default_beside

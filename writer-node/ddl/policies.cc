@@ -30,6 +30,7 @@ SqlResult<std::vector<Oid>> PolicyRoles(Context& c, const std::vector<parser::Ro
 SqlStatus DefinePolicy(Context& c, const parser::PolicyStmt& statement) {
   SQL_ASSIGN_OR_RETURN(const Relation relation, c.OpenRelation(statement.table, false));
   if (relation.kind() != ObjectKind::kTable) return WrongKind(relation.name(), ObjectKind::kTable);
+  SQL_RETURN_IF_ERROR(c.RequireTrueOwner(*relation.table));
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(relation.table->id));
   auto policy =
       std::ranges::lower_bound(table.policies, statement.name, {}, &PolicyDescriptor::name);
@@ -62,7 +63,8 @@ SqlStatus DefinePolicy(Context& c, const parser::PolicyStmt& statement) {
   return c.Put(&table);
 }
 
-SqlStatus SetRowSecurity(Context&, TableDescriptor* table, const parser::AlterCommand& command) {
+SqlStatus SetRowSecurity(Context& c, TableDescriptor* table, const parser::AlterCommand& command) {
+  SQL_RETURN_IF_ERROR(c.RequireTrueOwner(*table));
   (command.action == parser::AlterAction::kRowSecurity ? table->row_security
                                                        : table->force_row_security) =
       command.number != 0;

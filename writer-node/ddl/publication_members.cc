@@ -158,7 +158,7 @@ SqlResult<PublicationMembers> DefineMembers(
   for (const parser::PublicationTableDef& listed : tables) {
     SQL_ASSIGN_OR_RETURN(const std::vector<TablePtr> found, ListedTables(c, listed));
     for (const TablePtr& table : found) {
-      SQL_RETURN_IF_ERROR(c.access().RequireOwner(table->owner, "table", table->name));
+      SQL_RETURN_IF_ERROR(c.access().RequireMayAlter(table->owner, "table", table->name));
       SQL_RETURN_IF_ERROR(CheckPublishable({table, {}, nullptr}));
       SQL_ASSIGN_OR_RETURN(const PublicationMember member,
                            DefineMember(c, publication, *table, listed));

@@ -200,6 +200,11 @@ SqlStatus ForEachRow(Context& c, const TableDescriptor& table, const RowVisitor&
   return {};
 }
 
+SqlStatus ForEachRowAs(Context& c, Oid owner, const TableDescriptor& table,
+                       const RowVisitor& visit) {
+  return c.RunAsOwner(owner, [&] { return ForEachRow(c, table, visit); });
+}
+
 SqlResult<bool> HasRows(Context& c, const TableDescriptor& table) {
   SQL_ASSIGN_OR_RETURN(txn::ScanSpec spec, ReadAllRows(c, table));
   spec.rows_max = 1;
@@ -214,7 +219,9 @@ SqlStatus FillIndex(Context& c, const TableDescriptor& table, const IndexDescrip
   if (!IsStored(index)) return {};
   SQL_ASSIGN_OR_RETURN(const catalog::IndexExpressions expressions,
                        binder::BindIndexExpressions(table, index, c.StoredOptions()));
-  SqlStatus built = catalog::BuildIndex(c.txn(), table, index, expressions, c.eval());
+  SqlStatus built = c.RunAsOwner(table.owner, [&] {
+    return catalog::BuildIndex(c.txn(), table, index, expressions, c.eval());
+  });
   if (built.ok() || c.txn()->failure() != txn::FailureKind::kTooLarge) return built;
   return c.Translate(ResourceExhausted(built.message()));
 }
@@ -231,7 +238,7 @@ SqlStatus ValidateCheck(Context& c, const TableDescriptor& table,
                         const ConstraintDescriptor& check) {
   SQL_ASSIGN_OR_RETURN(const sql::ExprPtr condition,
                        BindStored(c, check.check_sql, {RowExprUse::kCheck, &table}));
-  return ForEachRow(c, table, [&](const sql::Row& row) -> SqlStatus {
+  return ForEachRowAs(c, table.owner, table, [&](const sql::Row& row) -> SqlStatus {
     SQL_ASSIGN_OR_RETURN(const sql::Datum holds, sql::Eval(*condition, *c.eval(), row));
     if (holds.is_null() || holds.bool_value()) return {};
     return AboutTable({"23514", "check constraint " + Quoted(check.name) + " of relation " +
@@ -335,7 +342,7 @@ SqlStatus RewriteTable(Context& c, const TableDescriptor& old, TableDescriptor* 
     column.missing.clear();
   }
   RowLoader loader(c, *table);
-  SQL_RETURN_IF_ERROR(ForEachRow(c, old, [&](const sql::Row& before) -> SqlStatus {
+  SQL_RETURN_IF_ERROR(ForEachRowAs(c, old.owner, old, [&](const sql::Row& before) -> SqlStatus {
     sql::Row row(sources.size());
     for (size_t i = 0; i < row.size(); ++i) {
       if (const auto value = values.find(table->columns[i].id); value != values.end()) {

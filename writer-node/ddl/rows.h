@@ -18,6 +18,9 @@ namespace borealis::ddl {
 // Gets the values of a row by column position.
 using RowVisitor = std::function<SqlStatus(const sql::Row&)>;
 SqlStatus ForEachRow(Context& c, const TableDescriptor& table, const RowVisitor& visit);
+// Does the same within Context::RunAsOwner(), for a `visit` that evaluates expressions.
+SqlStatus ForEachRowAs(Context& c, Oid owner, const TableDescriptor& table,
+                       const RowVisitor& visit);
 SqlResult<bool> HasRows(Context& c, const TableDescriptor& table);
 
 SqlStatus FillIndex(Context& c, const TableDescriptor& table, const IndexDescriptor& index);

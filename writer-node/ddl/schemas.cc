@@ -1,6 +1,23 @@
 #include "writer-node/ddl/schemas.h"
 
 namespace borealis::ddl {
+namespace {
+
+// Returns whether an open database lets any role drop or rename the schema. That must not reach
+// what only its owner may change.
+bool IsShared(const Context& c, const SchemaDescriptor& schema) {
+  const catalog::RoleAccess access = c.access();
+  if (!access.unrestricted() || schema.temporary_of) return false;
+  for (const auto& [oid, routine] : c.catalog().routines()) {
+    if (routine->schema_oid == schema.oid && routine->language != catalog::kInternalLanguageOid &&
+        !access.HasPrivilegesOf(routine->owner)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace
 
 SqlStatus CheckSchemaName(const Context& c, const std::string& name) {
   SQL_RETURN_IF_ERROR(c.access().RequireOnDatabase(catalog::kCreatePrivilege));
@@ -15,7 +32,8 @@ SqlStatus CheckSchemaName(const Context& c, const std::string& name) {
 SqlResult<SchemaDescriptor> OpenSchema(Context& c, const std::string& name) {
   const SchemaDescriptor* schema = c.catalog().FindSchema(name);
   if (schema == nullptr) return SqlStatus("3F000", "schema " + Quoted(name) + " does not exist");
-  SQL_RETURN_IF_ERROR(c.access().RequireOwner(schema->owner, "schema", name));
+  if (!IsShared(c, *schema))
+    SQL_RETURN_IF_ERROR(c.access().RequireOwner(schema->owner, "schema", name));
   if (schema->oid == catalog::kPgCatalogSchemaOid ||
       schema->oid == catalog::kInformationSchemaOid) {
     return SqlStatus("2BP01", "cannot drop or rename schema " + name +

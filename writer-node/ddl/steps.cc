@@ -44,6 +44,7 @@ class StepHost final : public Host {
   txn::Txn* txn() override { return txn_.get(); }
   catalog::Catalog* catalog() override { return outer_.catalog(); }
   sql::SessionContext* functions() override { return outer_.functions(); }
+  CodeServices* code() override { return outer_.code(); }
   SqlResult<catalog::SnapshotPtr> ExactCatalog() override {
     SQL_ASSIGN_OR_RETURN_BASE(const catalog::SnapshotPtr snapshot, catalog()->ForTxn(txn()));
     return snapshot->ForDatabase(database_);

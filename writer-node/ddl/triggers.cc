@@ -189,6 +189,21 @@ SqlStatus AlterPart(Context& c, const parser::AlterTablePartStmt& statement, Tab
   return StoreWithPartitions(c, table);
 }
 
+// A trigger runs unconfined if the owners of its table and its function are both trusted. So an
+// open database does not let a third role combine the two.
+SqlStatus CheckMayAttach(const Context& c, const TableDescriptor& table, Oid function) {
+  const catalog::RoleAccess access = c.access();
+  const catalog::RoutinePtr routine = c.catalog().FindRoutineByOid(function);
+  if (routine == nullptr || routine->language == catalog::kInternalLanguageOid ||
+      c.catalog().database().enforce_privileges || access.HasPrivilegesOf(routine->owner) ||
+      access.HasPrivilegesOf(table.owner) ||
+      (access.Granted(catalog::AclKind::kRelation, table.acl, table.owner) &
+       catalog::kTriggerPrivilege) != 0) {
+    return {};
+  }
+  return c.RequireTrueOwner(table);
+}
+
 }  // namespace
 
 SqlStatus CreateTrigger(Context& c, const parser::CreateTriggerStmt& statement) {
@@ -201,6 +216,7 @@ SqlStatus CreateTrigger(Context& c, const parser::CreateTriggerStmt& statement) 
                        c.LockRelation(statement.table, c.lock_mode(), may_create));
   SQL_ASSIGN_OR_RETURN(TableDescriptor table, c.Edit(relation.table->id));
   SQL_ASSIGN_OR_RETURN(TriggerDescriptor trigger, DescribeTrigger(c, table, statement));
+  SQL_RETURN_IF_ERROR(CheckMayAttach(c, table, trigger.function));
   const auto old = std::ranges::find(table.triggers, trigger.name, &TriggerDescriptor::name);
   if (old != table.triggers.end()) {
     const std::string subject =

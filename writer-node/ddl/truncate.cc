@@ -42,7 +42,7 @@ SqlStatus RestartOwnedSequences(Context& c, TableId table) {
 
 SqlStatus LockOwnedSequences(Context& c, TableId table) {
   for (const catalog::SequencePtr& sequence : c.catalog().SequencesOwnedBy(table)) {
-    SQL_RETURN_IF_ERROR(c.access().RequireOwner(sequence->owner, "sequence", sequence->name));
+    SQL_RETURN_IF_ERROR(c.access().RequireMayAlter(sequence->owner, "sequence", sequence->name));
     SQL_RETURN_IF_ERROR(c.Lock(*sequence));
   }
   return {};

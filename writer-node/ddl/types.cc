@@ -61,7 +61,7 @@ SqlResult<UserType> OpenType(Context& c, const parser::RelationName& name, Objec
                                     " because it is required by the database system");
     }
     const Oid owner = found.type != nullptr ? found.type->owner : found.relation->owner;
-    SQL_RETURN_IF_ERROR(c.access().RequireOwner(owner, "type", name.name));
+    SQL_RETURN_IF_ERROR(c.access().RequireMayAlter(owner, "type", name.name));
     return found;
   }
   if (missing_ok) return UserType();

@@ -123,11 +123,16 @@ SqlResult<uint64_t> LoadQuery(Context& c, const TableDescriptor& table,
   const auto feed = catalog::TableFeed::Of(c.catalog(), table);
   catalog::ChangeRecorder recorder(c.txn());
   uint64_t rows = 0;
-  SQL_RETURN_IF_ERROR(c.host().RunQuery(query, text, table.owner, [&](const sql::Row& row) {
+  const auto add = [&](const sql::Row& row) {
     ++rows;
     SQL_RETURN_IF_ERROR(loader.Add(row));
     return feed != nullptr ? c.Translate(recorder.Add(*feed, {}, row)) : SqlStatus();
-  }));
+  };
+  const catalog::Rights rights =
+      table.kind == RelationKind::kMaterializedView
+          ? catalog::RightsOfRefresh(c.catalog(), c.rights(), table.owner)
+          : c.rights();
+  SQL_RETURN_IF_ERROR(c.RunWith(rights, [&] { return c.host().RunQuery(query, text, add); }));
   SQL_RETURN_IF_ERROR(c.Translate(recorder.Flush()));
   SQL_RETURN_IF_ERROR(loader.Finish());
   return rows;

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
 #include "common/sql/datum.h"
 #include "common/sql/error.h"
+#include "writer-node/catalog/rights.h"
 #include "writer-node/catalog/snapshot.h"
 #include "writer-node/executor/row_store.h"
 
@@ -34,6 +36,12 @@ struct TriggerCall {
 class CodeHost {
  public:
   virtual ~CodeHost() = default;
+
+  // Returns the rights of the code that is running.
+  virtual catalog::Rights rights() = 0;
+  // Does the work with other rights. A restricted operation's changes of settings end with it.
+  virtual sql::SqlStatus RunWith(const catalog::Rights& rights,
+                                 const std::function<sql::SqlStatus()>& work) = 0;
 
   // Takes the statement's snapshot, before any code has run. Fails with 40001 if the plan does not
   // stand for the catalog there.

@@ -1,7 +1,10 @@
 // What a failed transaction means to a client.
+#include <algorithm>
+
 #include "common/locks/certified.h"
 #include "common/sql/io.h"
 #include "writer-node/catalog/inheritance.h"
+#include "writer-node/catalog/privileges.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/executor/state.h"
 
@@ -67,7 +70,7 @@ SqlStatus Deadlock(const txn::Txn& txn, const catalog::CatalogSnapshot* snapshot
 }
 
 SqlStatus Serialization(const Status& status, const txn::Txn& txn,
-                        const catalog::CatalogSnapshot* snapshot) {
+                        const catalog::CatalogSnapshot* snapshot, catalog::Oid reader) {
   SqlStatus error("40001", "could not serialize access due to concurrent update");
   error.set_hint("Run the transaction again.");
   const auto& conflict = txn.conflict();
@@ -108,8 +111,7 @@ SqlStatus Serialization(const Status& status, const txn::Txn& txn,
   }
   error.mutable_error().schema_name = table->schema;
   error.mutable_error().table_name = table->name;
-  // The key may be that of a row that a policy hides.
-  if (catalog::HasRowSecurityOver(*snapshot, *table))
+  if (!MayReadKeys(*snapshot, reader, *table, conflict->prefix.index))
     return std::move(error).WithDetail("A row of table \"" + table->name + "\" was changed by " +
                                        who + ".");
   error.set_detail(conflict->range
@@ -122,6 +124,26 @@ SqlStatus Serialization(const Status& status, const txn::Txn& txn,
 }
 
 }  // namespace
+
+bool MayReadKeys(const catalog::CatalogSnapshot& snapshot, catalog::Oid role,
+                 const catalog::TableDescriptor& table, IndexId index) {
+  const catalog::RoleAccess access(snapshot, role);
+  if (access.superuser()) return true;
+  if (catalog::HasRowSecurityOver(snapshot, table)) return false;
+  const auto reads_all = [&](const catalog::TableDescriptor& each) {
+    return (access.On(each) & catalog::kSelectPrivilege) != 0;
+  };
+  if (reads_all(table)) return true;
+  for (const catalog::TablePtr& above : catalog::PartitionAncestorsOf(snapshot, table)) {
+    if (reads_all(*above)) return true;
+  }
+  const catalog::IndexDescriptor* descriptor = table.FindIndex(index);
+  return descriptor != nullptr &&
+         std::ranges::all_of(descriptor->columns, [&](const catalog::IndexColumn& part) {
+           const catalog::ColumnDescriptor* column = table.FindColumn(part.column);
+           return column != nullptr && (access.On(table, *column) & catalog::kSelectPrivilege) != 0;
+         });
+}
 
 std::string DescribeKey(const catalog::TableDescriptor& table, IndexId index, ByteView key) {
   const catalog::IndexDescriptor* descriptor = table.FindIndex(index);
@@ -151,12 +173,12 @@ std::string DescribeKey(const catalog::TableDescriptor& table, IndexId index, By
 }
 
 sql::SqlStatus FromTxn(const Status& status, const txn::Txn& txn,
-                       const catalog::CatalogSnapshot* snapshot) {
+                       const catalog::CatalogSnapshot* snapshot, catalog::Oid reader) {
   if (status.ok()) return {};
   switch (txn.failure()) {
     case txn::FailureKind::kSerialization:
     case txn::FailureKind::kStaleStatement:
-      return Serialization(status, txn, snapshot);
+      return Serialization(status, txn, snapshot, reader);
     case txn::FailureKind::kDeadlock:
       return Deadlock(txn, snapshot);
     case txn::FailureKind::kLockNotAvailable:
@@ -176,7 +198,7 @@ sql::SqlStatus FromTxn(const Status& status, const txn::Txn& txn,
     case txn::FailureKind::kNone:
       break;
   }
-  if (status.code() == Code::kConflict) return Serialization(status, txn, snapshot);
+  if (status.code() == Code::kConflict) return Serialization(status, txn, snapshot, reader);
   return sql::FromStatus(status);
 }
 

@@ -220,7 +220,8 @@ struct Execution::Impl {
     }
     if (notice_mark) code->RetractNotices(*notice_mark);
     notice_mark = code->NoticeMark();
-    SQL_RETURN_IF_ERROR(code->BeforeCode(*plan));
+    // The past does not change, and need not be what the session's own transaction reads.
+    if (!state.txn().reads_past()) SQL_RETURN_IF_ERROR(code->BeforeCode(*plan));
     if (!plan->code.runs) return {};
     state.before_images = std::make_shared<BeforeImages>(&state);
     return {};

@@ -92,9 +92,14 @@ class Execution {
 };
 
 // What a failed transaction call means to the client: the SQLSTATE, and for a lost certification a
-// DETAIL that names the table, the key and the writer that won. `snapshot` names tables.
+// DETAIL that names the table and the writer that won, and the key if the role `reader` may read
+// it. `snapshot` names tables.
 sql::SqlStatus FromTxn(const Status& status, const txn::Txn& txn,
-                       const catalog::CatalogSnapshot* snapshot);
+                       const catalog::CatalogSnapshot* snapshot, catalog::Oid reader = 0);
+
+// Returns whether the role may read the columns of the index in all rows of the table.
+bool MayReadKeys(const catalog::CatalogSnapshot& snapshot, catalog::Oid role,
+                 const catalog::TableDescriptor& table, IndexId index);
 
 // "(id, name)=(1, x)" for a key of one of the table's indexes; hex when it does not decode.
 std::string DescribeKey(const catalog::TableDescriptor& table, IndexId index, ByteView key);

@@ -300,6 +300,10 @@ class InsertOp final : public DmlOp, public RowInserter {
     both.push_back(Datum::Int(target->table().oid));
     // First, so that the statement's own condition never sees a row that the policies hide.
     SQL_RETURN_IF_ERROR(CheckPolicies(binder::PolicyCheck::Moment::kConflict, both));
+    for (const auto& [view, condition] : insert_.conflict_view_checks) {
+      SQL_ASSIGN_OR_RETURN(const bool shown, state_->Passes(condition, both));
+      if (!shown) return {"55000", "conflicting row is not visible through view \"" + view + "\""};
+    }
     const uint64_t read_at = state_->before_images != nullptr ? state_->before_images->clock() : 0;
     SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(insert_.conflict_where, both));
     if (!passes) return {};

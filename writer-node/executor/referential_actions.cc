@@ -3,6 +3,7 @@
 
 #include "writer-node/executor/before_images.h"
 #include "writer-node/executor/change_targets.h"
+#include "writer-node/executor/code_host.h"
 #include "writer-node/executor/foreign_key.h"
 #include "writer-node/executor/pending_checks.h"
 #include "writer-node/executor/table_writer.h"
@@ -35,10 +36,10 @@ class ReferentialAction {
         return CheckUnreferenced(keys, true);
       case ForeignKeyAction::kCascade:
       case ForeignKeyAction::kSetNull:
-        return ChangeChildren(action, keys, updated);
+        return ChangeAsOwner(action, keys, updated);
       case ForeignKeyAction::kSetDefault:
         // The default may be the very key that is lost.
-        SQL_RETURN_IF_ERROR(ChangeChildren(action, keys, updated));
+        SQL_RETURN_IF_ERROR(ChangeAsOwner(action, keys, updated));
         return CheckUnreferenced(keys, false);
       case ForeignKeyAction::kNoAction:
         break;
@@ -73,6 +74,17 @@ class ReferentialAction {
       CutOffNewKeys(&batch);
       return key_.CheckUnreferenced(batch, restrict);
     });
+  }
+
+  // The child's defaults, checks and BEFORE triggers are its owner's code. As in PostgreSQL, AFTER
+  // triggers are only queued here, and fire with the statement's rights.
+  SqlStatus ChangeAsOwner(ForeignKeyAction action, const ValueList& keys, bool updated) const {
+    CodeHost* const code = state_->context.code;
+    const auto change = [&] { return ChangeChildren(action, keys, updated); };
+    if (code == nullptr) return change();
+    return code->RunWith(
+        catalog::RightsOfAction(*state_->context.snapshot, code->rights(), rule_.child->owner),
+        change);
   }
 
   // Finds all children before it changes one: a new key may be the old key of another parent.

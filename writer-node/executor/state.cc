@@ -20,7 +20,9 @@ ExecState::ExecState(const planner::Plan& p, const ExecContext& c) : plan(p), co
   ctes_.resize(plan.ctes.size());
 }
 
-ExecState::~ExecState() = default;
+ExecState::~ExecState() {
+  if (present_txn_ != nullptr) env::HoldLoopLock();
+}
 
 void ExecState::ResetForTurn() {
   for (auto& subplan : subplans_) subplan = nullptr;
@@ -134,7 +136,22 @@ SqlStatus ExecState::RunSubplan(const sql::Expr& subplan, sql::EvalContext& eval
   if (state == nullptr) {
     state = std::make_unique<SubplanState>(this, plan.subplans[subplan.slot]);
   }
-  return state->Run(subplan, eval_context, row, out);
+  const catalog::Present* const present =
+      plan.subplans[subplan.slot].of_policy ? context.snapshot->present() : nullptr;
+  if (present == nullptr) return state->Run(subplan, eval_context, row, out);
+
+  // The binder has made sure that the tables are stored today as the plan says.
+  if (present_txn_ == nullptr) {
+    txn::TxnOptions options;
+    options.quorum_wait = txn().options().quorum_wait;
+    present_txn_ = context.catalog->manager()->Begin(options);
+    present_txn_->ReadPast([version = present->version] { return Result<Version>(version); });
+    present_txn_->BeginStatement();
+  }
+  txn::Txn* const past_txn = std::exchange(context.txn, present_txn_.get());
+  SqlStatus status = state->Run(subplan, eval_context, row, out);
+  context.txn = past_txn;
+  return status;
 }
 
 bool HasNull(const Row& row) {

@@ -123,7 +123,10 @@ class ExecState : public sql::SubplanRunner {
   // A transaction's failure as the client sees it.
   SqlStatus TxnError(const Status& status) const {
     env::HoldLoopLock();
-    return FromTxn(status, *context.txn, context.snapshot.get());
+    if (status.ok()) return {};
+    return FromTxn(
+        status, *context.txn, context.snapshot.get(),
+        context.session ? context.session->CurrentRoleOid() : catalog::kBootstrapRoleOid);
   }
 
   // Runs `work`, which locks rows and then reads, writes or checks them. In a plan that acts, it
@@ -163,6 +166,7 @@ class ExecState : public sql::SubplanRunner {
   struct SubplanState;
   SqlStatus CheckWriterMemory() const;
 
+  std::unique_ptr<txn::Txn> present_txn_;  // for the policies of a read of the past
   std::map<const catalog::TableDescriptor*, std::unique_ptr<catalog::TableCodec>> codecs_;
   std::map<const sql::Expr*, sql::ExprPtr> probed_conditions_;
   std::vector<std::unique_ptr<SubplanState>> subplans_;

@@ -79,6 +79,10 @@ std::unique_ptr<DmlNode> MakeInsert(Planner& planner, const binder::BoundModify&
   both.push_back(insert.table_oid);
   node->conflict_set = LowerAssignments(planner, insert.conflict_set, both);
   node->conflict_where = LowerIfAny(planner, insert.conflict_where, both);
+  for (const auto& [view, condition] : insert.conflict_view_checks) {
+    node->conflict_view_checks.emplace_back(view,
+                                            planner.Lower(*condition, IdsOf(insert.new_columns)));
+  }
   return node;
 }
 

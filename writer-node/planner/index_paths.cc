@@ -129,6 +129,16 @@ bool AllImply(const Conditions& conditions, const sql::Expr& conclusion) {
   return binder::Implies(*premise, conclusion);
 }
 
+bool CallsRoutine(const catalog::IndexExpressions& expressions) {
+  bool found = false;
+  const auto look = [&found](const sql::Expr& e) { return !(found |= e.routine != nullptr); };
+  for (const ExprPtr& key : expressions.keys) {
+    if (key != nullptr) sql::Visit(*key, look);
+  }
+  if (expressions.predicate != nullptr) sql::Visit(*expressions.predicate, look);
+  return found;
+}
+
 }  // namespace
 
 std::optional<IndexPathFinder::BoundIndex> IndexPathFinder::BindIndex(
@@ -142,6 +152,9 @@ std::optional<IndexPathFinder::BoundIndex> IndexPathFinder::BindIndex(
     binder::BindOptions options;
     options.catalog = planner_.statement_->catalog;
     auto bound = binder::BindIndexExpressions(table, index, options);
+    // The past is read with today's functions, which need not be those that made the entries.
+    if (options.catalog->present() != nullptr && (!bound.ok() || CallsRoutine(*bound)))
+      return std::nullopt;
     if (!bound.ok()) throw PlanFailure{bound.status()};
     expressions = std::move(*bound);
   }

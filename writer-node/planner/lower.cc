@@ -48,6 +48,7 @@ uint32_t Planner::PlanSubquery(uint32_t subquery, const std::vector<int>& ids) {
   Subplan subplan;
   subplan.plan = std::move(rel.node);
   subplan.bindings = Bindings(context, ids);
+  subplan.of_policy = statement_->subqueries[subquery].of_policy;
   plan_->subplans.push_back(std::move(subplan));
   return static_cast<uint32_t>(plan_->subplans.size() - 1);
 }

@@ -181,7 +181,8 @@ struct SetOp final : PlanNode {
 struct Subplan {
   PlanPtr plan;
   std::vector<ParamBinding>
-      bindings;  // over the row of the expression; empty: run once, keep the answer
+      bindings;            // over the row of the expression; empty: run once, keep the answer
+  bool of_policy = false;  // it reads today's rows, also where the statement reads the past
 };
 
 // A WITH query that is evaluated once.

@@ -60,6 +60,8 @@ struct Insert final : DmlNode {
   // kUpdate: over the existing row followed by the proposed one and tableoid.
   Assignments conflict_set;
   ExprPtr conflict_where;  // may be null
+  // The views through which the existing row must be visible: a name, and a condition over it.
+  std::vector<std::pair<std::string, ExprPtr>> conflict_view_checks;
 };
 
 // If the child yields a target row several times, it is updated once.

@@ -11,6 +11,7 @@
 #include "common/sql/session_context.h"
 #include "writer-node/binder/binder.h"
 #include "writer-node/binder/variables.h"
+#include "writer-node/catalog/rights.h"
 #include "writer-node/executor/row_store.h"
 #include "writer-node/parser/ast.h"
 #include "writer-node/planner/plan.h"
@@ -77,6 +78,9 @@ class Host {
   virtual sql::SqlStatus Run(const QueryRun& run, QueryResult* result, const RowSink& sink) = 0;
   // Runs `work` as a statement of its own: in read committed, its reads take a new snapshot.
   virtual sql::SqlStatus AsStatement(const Work& work) = 0;
+  // See executor::CodeHost.
+  virtual catalog::Rights rights() = 0;
+  virtual sql::SqlStatus RunWith(const catalog::Rights& rights, const Work& work) = 0;
   // Runs `work` with the role and the settings that the routine asks for.
   virtual sql::SqlStatus AsRoutine(const catalog::RoutineDescriptor& routine, const Work& work) = 0;
 

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "common/sql/coerce.h"
+#include "writer-node/binder/routines.h"
+#include "writer-node/catalog/past.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/plpgsql/builtin_triggers.h"
@@ -62,6 +64,19 @@ struct Runtime::Invocation {
   // Returns the types of the arguments. Most calls do not need them.
   std::function<std::vector<sql::Type>()> types = nullptr;
   CallSite site = {};
+  const sql::Function* function = nullptr;  // a binder::UserFunction; null for a trigger
+
+  // Returns the rights of the call, before SECURITY DEFINER takes effect.
+  catalog::Rights RightsFor(const catalog::CatalogSnapshot& catalog, catalog::Rights caller,
+                            const catalog::RoutineDescriptor& routine) const {
+    const auto* const bound = static_cast<const binder::UserFunction*>(function);
+    caller.in_policy |= bound != nullptr && bound->in_policy;
+    if (routine.security_definer || catalog.database().enforce_privileges) return caller;
+    const bool foreign = bound != nullptr
+                             ? bound->foreign_call
+                             : !catalog::Trusts(catalog, caller.role, site.trigger->table->owner);
+    return catalog::RightsOfInvoker(catalog, caller, routine.owner, foreign);
+  }
 };
 
 const sql::Expr* SimpleExpression(const planner::Plan& plan) {
@@ -133,20 +148,15 @@ SqlStatus Runtime::Invoke(catalog::Oid oid, const Invocation& invocation, Datum*
   // Not the routine that the caller was bound to: it may have been replaced since.
   const catalog::SnapshotPtr catalog = host_->Catalog();
   const catalog::RoutinePtr routine = catalog->FindRoutineByOid(oid);
-  if (routine == nullptr)
+  if (routine == nullptr || !catalog::IsCurrent(*catalog, *routine))
     return {"42883", "function with OID " + std::to_string(oid) + " does not exist"};
   const bool fired = invocation.site.trigger != nullptr;
   if (routine->result == sql::oid::kTrigger && !fired)
     return {"0A000", "trigger functions can only be called as triggers"};
-  // The default privileges let everybody execute it. A trigger was checked when it was created.
-  if (routine->acl && !fired) {
-    const catalog::RoleAccess access(*catalog, host_->MakeEvalContext().session->CurrentRoleOid());
-    if ((access.On(*routine) & catalog::kExecutePrivilege) == 0) {
-      return catalog::PermissionDenied(
-          routine->kind == catalog::RoutineKind::kProcedure ? "procedure" : "function",
-          routine->name);
-    }
-  }
+  // A trigger was checked when it was created.
+  const catalog::Rights caller = host_->rights();
+  if (!fired && !catalog::MayExecute(*catalog, caller, *routine))
+    return catalog::ExecuteDenied(*routine);
   host_->NoteCall(*routine);
   const bool switches = routine->security_definer || !routine->settings.empty();
   const auto run = [&]() -> SqlStatus {
@@ -156,7 +166,9 @@ SqlStatus Runtime::Invoke(catalog::Oid oid, const Invocation& invocation, Datum*
     site.atomic |= switches;
     return Frame(this, instance.get(), site).Run(out);
   };
-  return switches ? host_->AsRoutine(*routine, run) : run();
+  const auto enter = [&] { return switches ? host_->AsRoutine(*routine, run) : run(); };
+  const catalog::Rights rights = invocation.RightsFor(*catalog, caller, *routine);
+  return rights == caller ? enter() : host_->RunWith(rights, enter);
 }
 
 SqlStatus Runtime::Call(sql::CallInfo& call, std::span<const Datum> args, Datum* out) {
@@ -165,7 +177,8 @@ SqlStatus Runtime::Call(sql::CallInfo& call, std::span<const Datum> args, Datum*
     for (const sql::ExprPtr& arg : call.args) all.push_back(arg->type);
     return all;
   };
-  return Invoke(call.function.oid, {types, {.arguments = args, .result = &call.result}}, out);
+  return Invoke(call.function.oid,
+                {types, {.arguments = args, .result = &call.result}, &call.function}, out);
 }
 
 SqlResult<sql::TableFunctionRowsPtr> Runtime::CallForRows(sql::TableCall& call) {
@@ -183,9 +196,10 @@ SqlResult<sql::TableFunctionRowsPtr> Runtime::CallForRows(sql::TableCall& call) 
     return std::vector<sql::Type>(call.arg_types.begin(), call.arg_types.end());
   };
   Datum unused;
-  SQL_RETURN_IF_ERROR(
-      Invoke(call.function.oid,
-             {types, {.arguments = call.args, .result = &result, .rows = rows.get()}}, &unused));
+  SQL_RETURN_IF_ERROR(Invoke(
+      call.function.oid,
+      {types, {.arguments = call.args, .result = &result, .rows = rows.get()}, &call.function},
+      &unused));
   const executor::RowStore* store = rows.get();
   return sql::TableFunctionRowsPtr(std::make_unique<StoredRows>(store, std::move(rows)));
 }
@@ -249,9 +263,10 @@ SqlResult<Datum> Runtime::CallProcedure(const planner::Plan& plan, sql::EvalCont
     SQL_RETURN_IF_ERROR(sql::EvalInto(*call->args[i], eval, nullptr, &args[i]));
   Datum out;
   const auto types = [call] { return sql::TypesOf(call->args); };
-  SQL_RETURN_IF_ERROR(Invoke(call->routine->oid,
-                             {types, {.arguments = args, .result = &call->type, .atomic = atomic}},
-                             &out));
+  SQL_RETURN_IF_ERROR(Invoke(
+      call->routine->oid,
+      {types, {.arguments = args, .result = &call->type, .atomic = atomic}, call->routine.get()},
+      &out));
   return out;
 }
 

@@ -23,6 +23,11 @@ sql::SqlResult<catalog::SnapshotPtr> CurrentRole::CatalogForRoles() {
   return runner_.block().has_ddl() ? runner_.ExactCatalog() : runner_.StrongCatalog();
 }
 
+sql::SqlResult<bool> CurrentRole::IsSuperuser() {
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, CatalogForRoles());
+  return catalog::RoleAccess(*snapshot, rights()).superuser();
+}
+
 sql::SqlStatus CurrentRole::SetRole(const std::optional<std::string>& chosen, bool local) {
   SQL_RETURN_IF_ERROR(CheckNotImposed("role"));
   const std::string name = chosen.value_or(default_role_);
@@ -72,9 +77,12 @@ sql::SqlStatus CurrentRole::SetSessionAuthorization(const std::optional<std::str
 
 // Otherwise a materialized view's query could take over the role of whoever refreshes it.
 sql::SqlStatus CurrentRole::CheckNotImposed(const std::string& setting) const {
-  if (imposed_ == 0) return {};
+  if (!rights_.imposed && !rights_.confined) return {};
+  const char* const place = rights_.restricted ? "security-restricted operation"
+                            : rights_.imposed  ? "security-definer function"
+                                               : "another role's code";
   return {sql::sqlstate::kInsufficientPrivilege,
-          "cannot set parameter \"" + setting + "\" within security-restricted operation"};
+          "cannot set parameter \"" + setting + "\" within " + place};
 }
 
 }  // namespace borealis::session

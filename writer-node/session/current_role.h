@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "writer-node/catalog/rights.h"
 #include "writer-node/session/client_identity.h"
 #include "writer-node/session/settings.h"
 #include "writer-node/session/statement_runner.h"
@@ -16,20 +17,18 @@ namespace borealis::session {
 // settings, which undo them with their transaction. Used by the session's fiber.
 class CurrentRole {
  public:
-  // Imposes a role while it lives, as SECURITY DEFINER does. The role 0 changes nothing.
-  class Imposed {
+  // Sets the rights while it lives. Only CodeSession::RunWith() uses it.
+  class Scope {
    public:
-    Imposed(CurrentRole* current, catalog::Oid role)
-        : current_(current), outer_(current->imposed_) {
-      if (role != 0) current->imposed_ = role;
-    }
-    ~Imposed() { current_->imposed_ = outer_; }
-    Imposed(const Imposed&) = delete;
-    Imposed& operator=(const Imposed&) = delete;
+    Scope(CurrentRole* current, const catalog::Rights& rights)
+        : current_(current), outer_(std::exchange(current->rights_, rights)) {}
+    ~Scope() { current_->rights_ = outer_; }
+    Scope(const Scope&) = delete;
+    Scope& operator=(const Scope&) = delete;
 
    private:
     CurrentRole* const current_;
-    const catalog::Oid outer_;
+    const catalog::Rights outer_;
   };
 
   // Borrows all of them.
@@ -38,10 +37,17 @@ class CurrentRole {
 
   // Returns the role whose privileges apply, and which owns new objects.
   catalog::Oid current() const {
-    if (imposed_ != 0) return imposed_;
+    if (rights_.imposed) return rights_.role;
     const auto assumed = static_cast<catalog::Oid>(settings_.Int(SettingId::kRole));
     return assumed != 0 ? assumed : of_session();
   }
+  catalog::Rights rights() const {
+    catalog::Rights rights = rights_;
+    rights.role = current();
+    return rights;
+  }
+  // Returns whether the running code has a superuser's rights, by the newest committed catalog.
+  sql::SqlResult<bool> IsSuperuser();
   catalog::Oid of_session() const {
     return static_cast<catalog::Oid>(settings_.Int(SettingId::kSessionAuthorization));
   }
@@ -50,7 +56,7 @@ class CurrentRole {
   std::string SessionName() const;
 
   // Run SET ROLE and SET SESSION AUTHORIZATION, or without a name RESET. They fail with 22023 for
-  // an unknown role, and with 42501 if it may not be chosen or a role is imposed.
+  // an unknown role, and with 42501 if it may not be chosen or the running code may not choose one.
   sql::SqlStatus SetRole(const std::optional<std::string>& name, bool local);
   sql::SqlStatus SetSessionAuthorization(const std::optional<std::string>& name, bool local);
   // Returns the name that RESET ROLE goes back to.
@@ -65,7 +71,7 @@ class CurrentRole {
   const ClientIdentity& client_;
   Settings& settings_;
   std::string default_role_ = "none";
-  catalog::Oid imposed_ = 0;
+  catalog::Rights rights_;  // its role counts only if it is imposed
 };
 
 }  // namespace borealis::session

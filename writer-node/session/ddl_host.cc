@@ -48,10 +48,9 @@ sql::SqlResult<std::vector<ddl::QueryColumn>> DdlHost::DescribeQuery(const parse
 }
 
 sql::SqlStatus DdlHost::RunQuery(const parser::Statement& query, std::string_view text,
-                                 catalog::Oid role, const ddl::RowSink& sink) {
+                                 const ddl::RowSink& sink) {
   NestedOptions options;
   options.sink = sink;
-  options.role = role;
   return context_.RunNested(query, text, options).status();
 }
 

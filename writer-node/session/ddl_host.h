@@ -35,7 +35,7 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
   sql::SqlStatus RequireOwnTransaction(std::string_view command) override;
   sql::SqlResult<std::vector<ddl::QueryColumn>> DescribeQuery(const parser::Statement& query,
                                                               std::string_view text) override;
-  sql::SqlStatus RunQuery(const parser::Statement& query, std::string_view text, catalog::Oid role,
+  sql::SqlStatus RunQuery(const parser::Statement& query, std::string_view text,
                           const ddl::RowSink& sink) override;
   sql::SqlResult<std::string> ClaimTemporarySchema() override;
   void RequestOnCommitActions() override { has_on_commit_actions_ = true; }

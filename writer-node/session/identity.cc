@@ -27,7 +27,8 @@ const PlanScope& Session::ScopeFor(const catalog::CatalogSnapshot& snapshot) {
     const catalog::SchemaDescriptor* schema = snapshot.FindSchema(name);
     // "pg_temp" stays although there is no such schema yet: CREATE may have to make it.
     const bool usable = schema == nullptr ? name == "pg_temp"
-                                          : (access.On(*schema) & catalog::kUsagePrivilege) != 0;
+                                          : (access.On(*schema) & catalog::kUsagePrivilege) != 0 &&
+                                                access.RequireOwnIfTemporary(name, temporary).ok();
     if (usable && std::ranges::find(scope_.search_path, name) == scope_.search_path.end()) {
       scope_.search_path.push_back(std::move(name));
     }
@@ -37,7 +38,7 @@ const PlanScope& Session::ScopeFor(const catalog::CatalogSnapshot& snapshot) {
 
 sql::SqlStatus Session::CheckPrivileges(const planner::Plan& plan,
                                         const catalog::CatalogSnapshot& snapshot) {
-  SQL_RETURN_IF_ERROR(CheckPlanPrivileges(plan, snapshot, current_role()));
+  SQL_RETURN_IF_ERROR(CheckPlanPrivileges(plan, snapshot, rights(), services_.txns));
   sequences_.NoteWrittenTables(plan);
   return {};
 }
@@ -46,11 +47,12 @@ sql::SqlStatus Session::CheckPrivileges(const planner::Plan& plan,
 // of roles all give the catalog a new number.
 sql::SqlStatus Session::CheckQueryPrivileges(Query* query, const planner::Plan& plan,
                                              const catalog::CatalogSnapshot& snapshot) {
+  if (snapshot.present() != nullptr || rights().confined) return CheckPrivileges(plan, snapshot);
   const std::pair<uint64_t, catalog::Oid> asked(snapshot.number(), current_role());
   // Another session may have planned the query again while this one waited.
   const bool shared = query->plan.get() == &plan;
   if (!shared || query->memo.allowed_for != asked) {
-    SQL_RETURN_IF_ERROR(CheckPlanPrivileges(plan, snapshot, asked.second));
+    SQL_RETURN_IF_ERROR(CheckPlanPrivileges(plan, snapshot, rights(), services_.txns));
     if (shared) query->memo.allowed_for = asked;
   }
   sequences_.NoteWrittenTables(plan);

@@ -56,9 +56,7 @@ void ShowConflictTable(const ConflictRecord& record, const catalog::CatalogSnaps
   row->schema = table->schema;
   row->table = table->name;
   if (record.key.empty()) return;
-  const catalog::RoleAccess access(database, role);
-  const bool reads = (access.On(*table) & catalog::kSelectPrivilege) != 0 &&
-                     (!catalog::HasRowSecurityOver(database, *table) || access.superuser());
+  const bool reads = executor::MayReadKeys(database, role, *table, IndexId(record.index));
   row->key =
       reads ? executor::DescribeKey(*table, IndexId(record.index), record.key) : kHiddenFromRole;
 }

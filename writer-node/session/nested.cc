@@ -89,7 +89,6 @@ sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& stateme
       if (options.sink != nullptr) SQL_RETURN_IF_ERROR(options.sink(row));
     }
   };
-  const CurrentRole::Imposed role(&role_, options.role);
   ++nesting_;
   SqlStatus status = run();
   --nesting_;

@@ -21,7 +21,7 @@ sql::SqlResult<T> AsSqlResult(Result<T> result) {
 
 sql::SqlStatus CheckMaySignal(StatementRunner& runner, catalog::Oid target_role, bool terminate) {
   const catalog::SnapshotPtr snapshot = runner.StatementCatalog();
-  const catalog::RoleAccess access(*snapshot, runner.current_role());
+  const catalog::RoleAccess access(*snapshot, runner.rights());
   if (!access.superuser() && catalog::RoleAccess(*snapshot, target_role).superuser()) {
     return {"42501", terminate ? "must be a superuser to terminate superuser process"
                                : "must be a superuser to cancel superuser query"};
@@ -154,7 +154,7 @@ void Session::ConnectClusterViews() {
 sql::SqlStatus SessionFunctions::ResetStatementStatistics(uint32_t role, uint32_t database,
                                                           int64_t query_id) {
   env::HoldLoopLock();
-  if (!catalog::RoleAccess(*session_.runner.StatementCatalog(), session_.role.current())
+  if (!catalog::RoleAccess(*session_.runner.StatementCatalog(), session_.role.rights())
            .superuser()) {
     return catalog::PermissionDenied("function", "pg_stat_statements_reset");
   }

@@ -107,7 +107,7 @@ sql::SqlResult<executor::PlanSource::Choice> Session::PortalPlanner::Choose() {
   // A cancel that came while the catalog was awaited: the statement's begin would forget it.
   SQL_RETURN_IF_ERROR(session_.statement_.CancelStatus());
   session_.statement_catalog_ = catalog_;
-  role_ = session_.current_role();
+  rights_ = session_.rights();
   session_.audit_.LogPlan(portal_, *plan_, *catalog_, &audit_start_);
   if (!plan_->read_only) session_.activity_.NoteChange();
   Choice choice{plan_, session_.MakeExecContext(catalog_, &portal_.params, auto_commit_)};
@@ -122,7 +122,8 @@ bool Session::PortalPlanner::Stands(const catalog::CatalogSnapshot& catalog) {
   const PlanScope planned = session_.ScopeFor(*catalog_);
   return planned == session_.ScopeFor(catalog) && PlanStands(*plan_, catalog) &&
          !HasShadowedTable(*plan_, catalog, planned) &&
-         (!portal_.check_privileges || CheckPlanPrivileges(*plan_, catalog, role_).ok());
+         (!portal_.check_privileges ||
+          CheckPlanPrivileges(*plan_, catalog, rights_, session_.services_.txns).ok());
 }
 
 sql::SqlResult<bool> Session::PortalPlanner::IsOutdated(const SqlStatus& outcome,

@@ -40,7 +40,7 @@ class Session::PortalPlanner final : public executor::PlanSource {
   Version catalog_at_;  // the catalog is that of this version, or a newer one
   bool exact_ = false;  // it is that of the transaction's snapshot
   planner::PlanRef plan_;
-  catalog::Oid role_ = 0;  // that the plan was started with
+  catalog::Rights rights_;  // that the plan was started with
   std::optional<size_t> audit_start_;
 };
 

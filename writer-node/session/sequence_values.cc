@@ -5,6 +5,7 @@
 #include "common/env/loop_lock.h"
 #include "common/sql/sqlstate.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/session/ddl.h"
 
 namespace borealis::session {
 namespace {
@@ -41,6 +42,10 @@ sql::SqlResult<catalog::SequencePtr> SequenceValues::SequenceByOid(uint32_t oid,
                               "\"" + table->name + "\" is not a sequence");
       return sql::SqlStatus(sql::sqlstate::kUndefinedTable,
                             "relation with OID " + std::to_string(oid) + " does not exist");
+    }
+    if (sequence->persistence == catalog::Persistence::kTemporary &&
+        sequence->schema != TemporarySchemaName(runner_)) {
+      return sql::SqlStatus("0A000", "cannot access temporary tables of other sessions");
     }
     if ((catalog::RoleAccess(snapshot, runner_.current_role()).On(*sequence) & privileges) != 0)
       return sequence;

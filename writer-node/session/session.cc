@@ -89,6 +89,7 @@ void Session::Run() {
 }
 
 void Session::Serve() {
+  settings_.set_superuser_check([this] { return role_.IsSuperuser(); });
   while (!output_.closed()) {
     env::CurrentCrashNote()->SetIdle();
     if (!BeforeRead()) return;

@@ -63,6 +63,7 @@ class Session final : private StatementRunner {
 
   // ---- identity.cc
   catalog::Oid current_role() override { return role_.current(); }
+  catalog::Rights rights() override { return role_.rights(); }
   catalog::Oid session_role() override { return role_.of_session(); }
   const PlanScope& ScopeFor(const catalog::CatalogSnapshot& snapshot) override;
   SqlStatus CheckPrivileges(const planner::Plan& plan,

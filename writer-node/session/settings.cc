@@ -40,6 +40,11 @@ bool IsRoleSetting(SettingId id) {
   return id == SettingId::kRole || id == SettingId::kSessionAuthorization;
 }
 
+// Any role may choose such a value, up to the one that its session has started with.
+bool IsLimit(SettingId id) {
+  return id == SettingId::kBytesMax;
+}
+
 std::string BoundText(const SettingDefinition& definition, double bound) {
   char text[32];
   std::snprintf(text, sizeof text, definition.type == SettingType::kInt ? "%.0f" : "%g", bound);
@@ -151,10 +156,20 @@ SqlStatus Settings::CheckChangeable(std::string_view name) const {
   if (definition->context == SettingContext::kInternal || IsRoleSetting(definition->id)) {
     return {"55P02", "parameter " + quoted + " cannot be changed"};
   }
-  if (definition->context == SettingContext::kSuperuser && !Bool(SettingId::kIsSuperuser)) {
-    return {"42501", "permission denied to set parameter " + quoted};
-  }
-  return {};
+  return IsPrivileged(*definition) && !IsLimit(definition->id) ? RequireSuperuser(name)
+                                                               : SqlStatus();
+}
+
+bool Settings::IsPrivileged(const SettingDefinition& definition) {
+  return definition.context != SettingContext::kUser || IsLimit(definition.id);
+}
+
+SqlStatus Settings::RequireSuperuser(std::string_view name) const {
+  SQL_ASSIGN_OR_RETURN(const bool superuser, is_superuser_
+                                                 ? is_superuser_()
+                                                 : SqlResult<bool>(Bool(SettingId::kIsSuperuser)));
+  if (superuser) return {};
+  return {"42501", "permission denied to set parameter \"" + std::string(name) + "\""};
 }
 
 SqlResult<size_t> Settings::IndexToChange(std::string_view name) {
@@ -181,6 +196,11 @@ SqlResult<Settings::State> Settings::Read(const SettingDefinition* definition,
   }
   SQL_ASSIGN_OR_RETURN(std::string canonical, CanonicalSettingValue(*definition, text));
   const int64_t number = NumberOf(*definition, canonical);
+  if (IsLimit(definition->id)) {
+    const State& start = values_[PositionOf(definition->id)].reset;
+    if (!start.is_default && number > start.number)
+      SQL_RETURN_IF_ERROR(RequireSuperuser(definition->name));
+  }
   return State{std::move(canonical), number};
 }
 

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -41,6 +42,14 @@ class Settings {
   const sql::Encoding& client_encoding() const { return *client_encoding_; }
   // Returns the rows of pg_settings, sorted by name, with the custom settings last.
   std::vector<catalog::SettingRow> Describe() const;
+
+  // Sets who answers whether the running code has a superuser's rights. During the login,
+  // is_superuser does.
+  void set_superuser_check(std::function<sql::SqlResult<bool>()> check) {
+    is_superuser_ = std::move(check);
+  }
+  // Returns whether only a superuser may store a value for a role or database.
+  static bool IsPrivileged(const SettingDefinition& definition);
 
   // ---- changes; they fail with 42704, 42602, 22023, 42501, 55P02 or 0A000
   // Takes the values as SET lists them.
@@ -107,6 +116,8 @@ class Settings {
   // Returns the index of a setting that the user may change; adds a custom one that is new.
   sql::SqlResult<size_t> IndexToChange(std::string_view name);
   sql::SqlStatus CheckChangeable(std::string_view name) const;
+  sql::SqlStatus RequireSuperuser(std::string_view name) const;
+  // Fails with 42501 if the value would lift a limit.
   sql::SqlResult<State> Read(const SettingDefinition* definition, std::string_view text) const;
   void Change(size_t index, State state, bool local);
   void Store(size_t index, State state);
@@ -116,6 +127,7 @@ class Settings {
   std::vector<Value> values_;
   std::map<std::string, size_t> custom_;
   std::vector<Undo> undo_;
+  std::function<sql::SqlResult<bool>()> is_superuser_;
   uint64_t session_changes_ = 0;
   bool session_changed_ = false;                    // by the open transaction
   std::shared_ptr<const ServerDefaults> defaults_;  // shared by all sessions; null: none

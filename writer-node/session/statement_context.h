@@ -11,6 +11,7 @@
 
 #include "common/sql/session_context.h"
 #include "writer-node/binder/binder.h"
+#include "writer-node/catalog/rights.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/transaction.h"
@@ -24,7 +25,6 @@ struct NestedOptions {
   std::vector<uint32_t> param_types = {};  // of $1..
   std::vector<sql::Datum> params = {};
   RowSink sink = nullptr;        // null discards the rows
-  catalog::Oid role = 0;         // runs as this role; 0: as the current one
   bool check_privileges = true;  // false for statements that the server itself composed
 };
 
@@ -48,6 +48,8 @@ class StatementContext {
   txn::Txn* txn() { return block().txn(); }
   // Returns the role whose privileges apply, and which owns new objects.
   virtual catalog::Oid current_role() = 0;
+  // Returns what the running code may do as that role. Checks of more than tables must use it.
+  virtual catalog::Rights rights() = 0;
   virtual catalog::Oid session_role() = 0;
   // Waits a few seconds for all writers' sessions to leave the database, and fails with 55006 if
   // some stay. With `terminate` it ends them first.

@@ -43,7 +43,7 @@ SqlStatus CheckVacuumOption(const parser::Option& option, bool vacuum) {
 
 bool MayMaintain(const catalog::CatalogSnapshot& snapshot, const catalog::RoleAccess& access,
                  const catalog::TableDescriptor& table) {
-  return access.Owns(table.owner) || access.HasPrivilegesOf(snapshot.database().owner);
+  return access.MayAlter(table.owner) || access.HasPrivilegesOf(snapshot.database().owner);
 }
 
 // Returns the tables that the statement is for, and warns of those that it has to skip.
@@ -202,8 +202,8 @@ SqlStatus LockOneTable(txn::Txn* txn, const catalog::CatalogSnapshot& snapshot,
 }
 
 // Locks a table with those below it, or a view and all that it reads, which its owner must be
-// allowed to lock.
-SqlStatus LockWithSources(txn::Txn* txn, const catalog::CatalogSnapshot& snapshot,
+// allowed to lock, or with security_invoker the current role.
+SqlStatus LockWithSources(StatementContext& context, const catalog::CatalogSnapshot& snapshot,
                           const catalog::TableDescriptor& table, bool only, catalog::Oid role,
                           const parser::LockStmt& stmt, std::set<TableId>* seen) {
   uint32_t sufficient =
@@ -214,15 +214,20 @@ SqlStatus LockWithSources(txn::Txn* txn, const catalog::CatalogSnapshot& snapsho
     return catalog::PermissionDenied(catalog::RelationKindName(table.kind), table.name);
   }
   if (table.is_virtual || !seen->insert(table.id).second) return {};
+  txn::Txn* const txn = context.txn();
   SQL_RETURN_IF_ERROR(LockOneTable(txn, snapshot, table, stmt));
   for (const catalog::TablePtr& below : catalog::DescendantsOf(snapshot, table)) {
     if (!only) SQL_RETURN_IF_ERROR(LockOneTable(txn, snapshot, *below, stmt));
   }
+  const bool as_invoker = std::ranges::any_of(table.options, [](const catalog::NamedValue& option) {
+    return option.name == "security_invoker" && ParseSettingBool(option.value) == true;
+  });
+  const catalog::Oid reader = as_invoker ? context.current_role() : table.owner;
   for (const catalog::ViewRelation& relation : table.view.relations) {
     const catalog::TablePtr source = snapshot.FindTableByOid(relation.oid);
     if (source == nullptr || source->kind == catalog::RelationKind::kMaterializedView) continue;
     SQL_RETURN_IF_ERROR(
-        LockWithSources(txn, snapshot, *source, /*only=*/false, table.owner, stmt, seen));
+        LockWithSources(context, snapshot, *source, /*only=*/false, reader, stmt, seen));
   }
   return {};
 }
@@ -235,7 +240,7 @@ SqlStatus LockNamedTables(StatementContext& context, const parser::LockStmt& stm
     if (table == nullptr || table->kind == catalog::RelationKind::kMaterializedView) {
       return {"42809", "cannot lock relation " + InQuotes(name.name)};
     }
-    SQL_RETURN_IF_ERROR(LockWithSources(context.txn(), *snapshot, *table, name.only,
+    SQL_RETURN_IF_ERROR(LockWithSources(context, *snapshot, *table, name.only,
                                         context.current_role(), stmt, &seen));
   }
   return {};

@@ -242,7 +242,11 @@ SqlStatus TransactionBlock::FinishCommit(const catalog::CatalogSnapshot* names) 
   }
   Result<txn::CommitResult> result = txn_->Commit();
   SqlStatus status;
-  if (!result.ok()) status = executor::FromTxn(result.status(), *txn_, names);
+  if (!result.ok()) {
+    const int64_t assumed = settings_->Int(SettingId::kRole);
+    const int64_t role = assumed != 0 ? assumed : settings_->Int(SettingId::kSessionAuthorization);
+    status = executor::FromTxn(result.status(), *txn_, names, static_cast<catalog::Oid>(role));
+  }
   if (result.ok()) last_commit_ = std::max(last_commit_, result->version);
   const bool ddl = has_ddl_;
   End(status.ok());

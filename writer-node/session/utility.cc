@@ -2,6 +2,7 @@
 #include "writer-node/session/utility.h"
 
 #include "writer-node/ddl/ddl.h"
+#include "writer-node/session/access/statement_limits.h"
 #include "writer-node/session/access/statements.h"
 #include "writer-node/session/session.h"
 
@@ -35,6 +36,7 @@ sql::SqlStatus Session::RunUtility(Portal* portal, bool auto_commit, Outcome* ou
   if (!EndsBlock(stmt)) SQL_RETURN_IF_ERROR(block_.CheckUsable());
   SQL_RETURN_IF_ERROR(statement_.CancelStatus());
   audit_.LogUtility(*portal);
+  SQL_RETURN_IF_ERROR(CheckStatementLimits(rights(), stmt));
   const std::string writing = WritingCommand(stmt);
   if (block_.read_only() && !writing.empty()) {
     return {"25006", "cannot execute " + writing + " in a read-only transaction"};

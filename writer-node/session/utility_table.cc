@@ -39,7 +39,7 @@ sql::SqlStatus RunLock(const UtilityCall& call, const parser::LockStmt& stmt) {
 sql::SqlStatus RunCheckpoint(const UtilityCall& call) {
   const catalog::SnapshotPtr snapshot = call.session.runner.StatementCatalog();
   const catalog::RoleAccess access(*snapshot, call.session.role.current());
-  if (access.Owns(catalog::kCheckpointRoleOid)) return {};
+  if (access.unrestricted() || access.HasPrivilegesOf(catalog::kCheckpointRoleOid)) return {};
   return {sql::sqlstate::kInsufficientPrivilege,
           "must be superuser or have privileges of pg_checkpoint to do CHECKPOINT"};
 }

@@ -1,6 +1,7 @@
 // The types text, varchar, char(n), name, "char" and bytea, and those that are plain text too.
 #include "common/sql/collation.h"
 #include "common/sql/session_context.h"
+#include "common/sql/system/acl_text.h"
 #include "common/sql/types/core_types.h"
 
 namespace borealis::sql {
@@ -150,6 +151,15 @@ SqlResult<Datum> FitLength(const Type& type, Datum value, bool explicit_cast) {
   return Datum::String(std::string(text).append(limit - length, ' '));
 }
 
+SqlResult<Datum> ReadAclItem(const Type& type, std::string_view text, const IoContext& io) {
+  // The key word and the grantor are optional.
+  std::string item(text);
+  if (item.starts_with("group ") || item.starts_with("user ")) item.erase(0, item.find(' ') + 1);
+  if (item.find('/') == std::string::npos) item += "/owner";
+  SQL_RETURN_IF_ERROR(ParseAclText(item).status());
+  return ReadString(type, text, io);
+}
+
 // A name is an array of 64 "char" from 0, filled up with zeros.
 SqlStatus NameByte(const Datum& name, std::span<const Datum> subscripts, Datum* out) {
   const auto at = static_cast<uint64_t>(subscripts[0].int_value());
@@ -211,8 +221,10 @@ void RegisterCoreStringTypes(TypeBuilder* b) {
   name.fetch_subscript = NameByte;
   DefineAsByte(&b->Add(oid::kChar, oid::kCharArray, "char", "\"char\""));
   DefineAsString(b->Add(oid::kPgNodeTree, 0, "pg_node_tree"), TypeCategory::kInternal);
-  DefineAsString(b->Add(oid::kAclItem, oid::kAclItemArray, "aclitem"), TypeCategory::kUser).length =
-      12;
+  TypeInfo& acl_item =
+      DefineAsString(b->Add(oid::kAclItem, oid::kAclItemArray, "aclitem"), TypeCategory::kUser);
+  acl_item.length = 12;
+  acl_item.input = ReadAclItem;
 
   TypeInfo& bytea =
       DefineAsString(b->Add(oid::kBytea, oid::kByteaArray, "bytea"), TypeCategory::kUser);

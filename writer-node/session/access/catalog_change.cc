@@ -95,6 +95,7 @@ SqlResult<std::vector<std::string>> CatalogChange::SchemasFor(
   const std::string temporary = context_.BindOptionsFor(snapshot_, "").temp_schema;
   if (written == "pg_temp" && !temporary.empty()) written = temporary;
   SQL_ASSIGN_OR_RETURN(const catalog::SchemaDescriptor schema, FindSchema(written));
+  SQL_RETURN_IF_ERROR(access_.RequireOwnIfTemporary(schema.name, temporary));
   SQL_RETURN_IF_ERROR(access_.RequireOnSchema(schema.oid, catalog::kUsagePrivilege));
   return std::vector<std::string>{schema.name};
 }
@@ -205,12 +206,16 @@ SqlResult<CatalogObject> CatalogChange::FindObject(parser::TargetKind kind,
 }
 
 SqlStatus CatalogChange::RequireOwner(CatalogObject& object) const {
-  // A database that enforces no privileges still belongs to its owner.
-  const bool is_database = object.As<catalog::DatabaseDescriptor>() != nullptr;
-  if (is_database ? access_.HasPrivilegesOf(object.owner()) : access_.Owns(object.owner())) {
-    return {};
-  }
-  return {"42501", "must be owner of " + std::string(object.kind_name()) + " " + object.name()};
+  return access_.RequireOwner(object.owner(), object.kind_name(), object.name());
+}
+
+bool CatalogChange::IsShared(CatalogObject& object) const {
+  if (snapshot_->database().enforce_privileges) return false;
+  if (const auto* table = object.As<catalog::TableDescriptor>())
+    return !table->is_view() && !table->row_security;
+  return object.As<catalog::SequenceDescriptor>() != nullptr ||
+         object.As<catalog::TypeDescriptor>() != nullptr ||
+         object.As<catalog::SchemaDescriptor>() != nullptr;
 }
 
 SqlStatus CatalogChange::Stored(const Status& status) {

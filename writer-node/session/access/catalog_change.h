@@ -22,7 +22,7 @@ class CatalogChange {
         ddl_(context.services().catalog, context.txn()),
         initial_(snapshot),
         snapshot_(std::move(snapshot)),
-        access_(*initial_, context.current_role()) {}
+        access_(*initial_, context.rights()) {}
 
   StatementContext& context() { return context_; }
   // Returns the catalog with all that the statement has stored so far.
@@ -47,6 +47,9 @@ class CatalogChange {
                                            const parser::Signature& signature = {}) const;
   // Fails with 42501 unless the current role owns the object.
   sql::SqlStatus RequireOwner(CatalogObject& object) const;
+  // Returns whether the database is open and lets every role alter the object: a table without
+  // row-level security, a sequence, a type or a schema.
+  bool IsShared(CatalogObject& object) const;
 
   // ---- changes
   catalog::Ddl& ddl() { return ddl_; }

@@ -81,7 +81,8 @@ SqlStatus SetComment(CatalogChange& change, const parser::CommentStmt& stmt) {
   SQL_ASSIGN_OR_RETURN(CatalogObject object, change.FindObject(stmt.object.kind, stmt.object.name,
                                                                stmt.object.signature));
   SQL_ASSIGN_OR_RETURN(std::string* const comment, FindComment(stmt.object, object));
-  SQL_RETURN_IF_ERROR(change.RequireOwner(object));
+  if (!change.access().unrestricted() || object.As<catalog::DatabaseDescriptor>() != nullptr)
+    SQL_RETURN_IF_ERROR(change.RequireOwner(object));
   if (*comment == stmt.text) return change.Lock(object);
   *comment = stmt.text;
   return change.Put(object);

@@ -154,6 +154,9 @@ SqlStatus CreateDatabase(CatalogChange& change, const parser::DatabaseStmt& stmt
   if (!change.HasAttribute(&catalog::RoleDescriptor::create_db)) {
     return {"42501", "permission denied to create database"};
   }
+  if (!database.enforce_privileges && !change.access().superuser()) {
+    return {"42501", "must be superuser to create a database that does not enforce privileges"};
+  }
   SQL_RETURN_IF_ERROR(change.access().RequireMemberOf(database.owner));
   SQL_ASSIGN_OR_RETURN(
       const catalog::DatabasePtr source,

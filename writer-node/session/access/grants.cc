@@ -4,6 +4,7 @@
 #include <cctype>
 #include <map>
 
+#include "writer-node/parser/ast_code.h"
 #include "writer-node/session/access/acl_editor.h"
 #include "writer-node/session/access/catalog_change.h"
 
@@ -78,11 +79,12 @@ class Granter {
     std::vector<AclItem> rights;  // decides what the current role may grant
     std::string denied;           // table t
     std::string described;        // "t"
+    bool shared = false;          // see CatalogChange::IsShared()
   };
   // Returns the role in whose name the privileges change, with its grant options among them.
   std::pair<Oid, uint32_t> ChooseGrantor(const Target& target, uint32_t privileges) const;
   SqlStatus Change(const Target& target, uint32_t privileges, std::vector<AclItem>* acl);
-  SqlStatus ApplyToColumns(catalog::TableDescriptor* table, uint32_t table_privileges);
+  SqlStatus ApplyToColumns(catalog::TableDescriptor* table, uint32_t table_privileges, bool shared);
 
   CatalogChange& change_;
   const parser::PrivilegeChange& request_;
@@ -91,8 +93,7 @@ class Granter {
 
 std::pair<Oid, uint32_t> Granter::ChooseGrantor(const Target& target, uint32_t privileges) const {
   const catalog::RoleAccess& access = change_.access();
-  const bool unrestricted = access.unrestricted() && target.kind != AclKind::kDatabase;
-  if (unrestricted || access.HasPrivilegesOf(target.owner)) return {target.owner, privileges};
+  if (target.shared || access.HasPrivilegesOf(target.owner)) return {target.owner, privileges};
   std::pair<Oid, uint32_t> best{access.role(), 0};
   for (const Oid role : catalog::RolesOf(*change_.snapshot(), access.role(), /*inherited=*/true)) {
     uint32_t options = 0;
@@ -106,7 +107,10 @@ std::pair<Oid, uint32_t> Granter::ChooseGrantor(const Target& target, uint32_t p
 
 SqlStatus Granter::Change(const Target& target, uint32_t privileges, std::vector<AclItem>* acl) {
   const auto [grantor, options] = ChooseGrantor(target, privileges);
-  if (options == 0 && change_.access().Granted(target.kind, target.rights, target.owner) == 0) {
+  const bool may_use = change_.access().Granted(target.kind, target.rights, target.owner) != 0 ||
+                       (change_.access().unrestricted() && target.kind != AclKind::kDatabase &&
+                        target.kind != AclKind::kFunction);
+  if (options == 0 && !may_use) {
     return {"42501", "permission denied for " + target.denied};
   }
   const bool all = request_.privileges[0].name.empty();
@@ -120,7 +124,8 @@ SqlStatus Granter::Change(const Target& target, uint32_t privileges, std::vector
   return EditAcl(AclEditor(*snapshot, target.owner, acl), request_, grantees_, grantor, options);
 }
 
-SqlStatus Granter::ApplyToColumns(catalog::TableDescriptor* table, uint32_t table_privileges) {
+SqlStatus Granter::ApplyToColumns(catalog::TableDescriptor* table, uint32_t table_privileges,
+                                  bool shared) {
   const uint32_t allowed = catalog::AllPrivileges(AclKind::kColumn);
   std::map<std::string, uint32_t> named;
   for (const parser::PrivilegeRef& privilege : request_.privileges) {
@@ -141,9 +146,12 @@ SqlStatus Granter::ApplyToColumns(catalog::TableDescriptor* table, uint32_t tabl
     std::vector<AclItem> acl = column.acl.value_or(std::vector<AclItem>());
     const std::string described =
         "column " + InQuotes(column.name) + " of relation " + InQuotes(table->name);
-    Target target{AclKind::kColumn, table->owner,
+    Target target{AclKind::kColumn,
+                  table->owner,
                   table->acl.value_or(catalog::BuiltinAcl(AclKind::kRelation, table->owner)),
-                  described, described};
+                  described,
+                  described,
+                  shared};
     target.rights.insert(target.rights.end(), acl.begin(), acl.end());
     SQL_RETURN_IF_ERROR(Change(target, privileges, &acl));
     column.acl = acl.empty() ? catalog::Acl() : catalog::Acl(std::move(acl));
@@ -154,6 +162,7 @@ SqlStatus Granter::ApplyToColumns(catalog::TableDescriptor* table, uint32_t tabl
 SqlStatus Granter::Apply(CatalogObject object) {
   const CatalogObject before = object;
   const AclKind kind = object.acl_kind();
+  const bool shared = change_.IsShared(object);
   if (kind != AclKind::kRelation && NamesColumns(request_)) {
     return {"0LP01", "column privileges are only valid for relations"};
   }
@@ -171,13 +180,13 @@ SqlStatus Granter::Apply(CatalogObject object) {
   if (privileges != 0) {
     catalog::Acl& stored = *object.acls()[0];
     std::vector<AclItem> acl = stored.value_or(catalog::BuiltinAcl(kind, object.owner()));
-    SQL_RETURN_IF_ERROR(
-        Change({kind, object.owner(), acl, noun + " " + object.name(), InQuotes(object.name())},
-               privileges, &acl));
+    SQL_RETURN_IF_ERROR(Change(
+        {kind, object.owner(), acl, noun + " " + object.name(), InQuotes(object.name()), shared},
+        privileges, &acl));
     stored = std::move(acl);
   }
   if (kind == AclKind::kRelation) {
-    SQL_RETURN_IF_ERROR(ApplyToColumns(object.As<catalog::TableDescriptor>(), privileges));
+    SQL_RETURN_IF_ERROR(ApplyToColumns(object.As<catalog::TableDescriptor>(), privileges, shared));
   }
   return object.descriptor == before.descriptor ? change_.Lock(object) : change_.Put(object);
 }
@@ -269,7 +278,9 @@ SqlStatus GrantPrivileges(CatalogChange& change, const parser::GrantStmt& stmt) 
     SQL_RETURN_IF_ERROR(granter.Apply(std::move(object)));
   }
   const catalog::DatabaseDescriptor database = change.snapshot()->database();
-  if (!request.grant && !database.enforce_privileges && request.target != TargetKind::kDatabase) {
+  const bool always_enforced =
+      request.target == TargetKind::kDatabase || !parser::RoutineKindWord(request.target).empty();
+  if (!request.grant && !database.enforce_privileges && !always_enforced) {
     change.context().Warn(
         "01000", "database " + InQuotes(database.name) + " does not enforce privileges",
         "The change is stored, and takes effect after ALTER DATABASE ... ENFORCE_PRIVILEGES true.");

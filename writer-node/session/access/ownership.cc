@@ -39,10 +39,8 @@ SqlStatus CheckMayGiveAwayPublication(CatalogChange& change,
   if (access.superuser()) return {};
   const catalog::SnapshotPtr snapshot = change.snapshot();
   const catalog::RoleAccess new_owner(*snapshot, owner);
-  if (!access.unrestricted()) {
-    SQL_RETURN_IF_ERROR(access.RequireMemberOf(owner));
-    SQL_RETURN_IF_ERROR(new_owner.RequireOnDatabase(catalog::kCreatePrivilege));
-  }
+  SQL_RETURN_IF_ERROR(access.RequireMemberOf(owner));
+  SQL_RETURN_IF_ERROR(new_owner.RequireOnDatabase(catalog::kCreatePrivilege));
   if (new_owner.superuser() || (!publication.all_tables && publication.schemas.empty())) return {};
   return SqlStatus("42501",
                    "permission denied to change owner of publication " + InQuotes(publication.name))
@@ -63,7 +61,7 @@ SqlStatus CheckMayGiveAway(CatalogChange& change, CatalogObject& object, Oid own
   if (const auto* publication = object.As<catalog::PublicationDescriptor>()) {
     return CheckMayGiveAwayPublication(change, *publication, owner);
   }
-  if (access.unrestricted()) return {};
+  if (access.superuser()) return {};
   SQL_RETURN_IF_ERROR(access.RequireMemberOf(owner));
   if (object.schema() == 0) return access.RequireOnDatabase(catalog::kCreatePrivilege);
   const catalog::SnapshotPtr snapshot = change.snapshot();

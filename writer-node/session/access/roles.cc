@@ -168,11 +168,12 @@ SqlStatus CheckMayAlterRole(CatalogChange& change, const parser::RoleStmt& stmt,
   }
   if (stmt.bypass_rls) return {"42501", "must be superuser to change bypassrls attribute"};
   if (change.HasAttribute(&RoleDescriptor::create_role)) return {};
-  // Anybody may change their own password, and an administrator the members of a role.
+  // Anybody may change their own password. ADMIN OPTION counts only for GRANT and REVOKE.
   const bool attributes = stmt.login || stmt.create_db || stmt.create_role || stmt.inherit ||
                           stmt.connection_limit || stmt.valid_until;
   const bool own = role.oid == change.access().role();
-  if (!attributes && (own || !stmt.members.empty())) return {};
+  const bool password = stmt.password || stmt.password_null;
+  if (own && password && !attributes && stmt.members.empty()) return {};
   return {"42501", "permission denied"};
 }
 

@@ -40,6 +40,13 @@ SqlStatus ChangeEntries(CatalogChange& change, const parser::SetStmt& set, Entry
   const auto named = [&](const Entry& other) {
     return in_scope(other) && other.name == entry.name;
   };
+  const auto may_change = [&change](const Entry& other) {
+    const SettingDefinition* known = FindSettingDefinition(other.name);
+    return change.access().superuser() || known == nullptr || !Settings::IsPrivileged(*known);
+  };
+  if (!may_change(entry) && entry.name != "role") {
+    return {"42501", "permission denied to set parameter " + InQuotes(entry.name)};
+  }
   if (value) {
     entry.value = *std::move(value);
     const auto found = std::ranges::find_if(*entries, named);
@@ -49,14 +56,6 @@ SqlStatus ChangeEntries(CatalogChange& change, const parser::SetStmt& set, Entry
       *found = std::move(entry);
     }
     return {};
-  }
-  const auto may_change = [&change](const Entry& other) {
-    const SettingDefinition* known = FindSettingDefinition(other.name);
-    return change.access().superuser() || known == nullptr ||
-           known->context == SettingContext::kUser;
-  };
-  if (!may_change(entry)) {
-    return {"42501", "permission denied to set parameter " + InQuotes(entry.name)};
   }
   std::erase_if(*entries, [&](const Entry& other) {
     return set.what == parser::SetKind::kResetAll ? in_scope(other) && may_change(other)

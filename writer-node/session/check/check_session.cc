@@ -152,16 +152,18 @@ SqlStatus CheckSession::CheckAsOwner(const executor::ExecContext& execution,
   }
   SQL_ASSIGN_OR_RETURN(const binder::RuleSetPtr rules, binder::BindRowRules(table, options));
   catalog::RoutineDescriptor environment;
-  environment.security_definer = true;
-  environment.owner = table->owner;
   if (!catalog::RoleAccess(*execution.snapshot, context_.current_role())
            .HasPrivilegesOf(table->owner)) {
     environment.settings.push_back({"search_path", "pg_catalog, pg_temp"});
   }
-  return context_.Hooks<DdlHost>().code()->AsRoutine(environment, [&] {
+  const auto check = [&] {
     TableChecker checker(execution, rules->at(table->id), sink);
     return index ? checker.CheckOneIndex(*index) : checker.CheckAll();
-  });
+  };
+  ddl::CodeServices* const code = context_.Hooks<DdlHost>().code();
+  return code->RunWith(
+      catalog::RightsOfMaintenance(*execution.snapshot, context_.rights(), table->owner),
+      [&] { return code->AsRoutine(environment, check); });
 }
 
 SqlResult<sql::TableFunctionRowsPtr> CheckSession::CheckTable(uint32_t oid) {

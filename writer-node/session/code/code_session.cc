@@ -68,7 +68,7 @@ sql::SqlStatus CodeSession::BeforeCode(const planner::Plan& plan) {
   outdated_ = !PlanStands(plan, *now) ||
               (now != planned &&
                (plan.search_path != scope.search_path || HasShadowedTable(plan, *now, scope) ||
-                !CheckPlanPrivileges(plan, *now, session_.current_role()).ok()));
+                !CheckPlanPrivileges(plan, *now, rights(), session_.services_.txns).ok()));
   if (!outdated_) return {};
   return {"40001", "could not serialize access: a table or function of the statement was changed"};
 }
@@ -143,24 +143,44 @@ sql::SqlStatus CodeSession::AsStatement(const plpgsql::Work& work) {
   });
 }
 
+sql::SqlStatus CodeSession::RunWith(const catalog::Rights& rights, const plpgsql::Work& work) {
+  const catalog::Rights outer = session_.rights();
+  const bool changes_role = rights.role != outer.role;
+  const bool restricts = rights.restricted && (changes_role || !outer.restricted);
+  if (changes_role || restricts) env::HoldLoopLock();
+  // The work's first statement would compute the rest of the caller's cursors, with these rights.
+  if (changes_role) SQL_RETURN_IF_ERROR(session_.portals_.KeepStreaming());
+  const CurrentRole::Scope scope(&session_.role_, rights);
+  if (!restricts) return work();
+  const Settings::Mark before = session_.settings_.SetMark();
+  sql::SqlStatus status = work();
+  session_.settings_.RollbackTo(before);
+  return status;
+}
+
+// As in PostgreSQL, the SET clauses of SECURITY DEFINER take the rights of the owner.
 sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
                                       const plpgsql::Work& work) {
   env::HoldLoopLock();
+  if (!routine.security_definer) return WithSettings(routine.settings, work);
+  return RunWith(catalog::RightsOfDefiner(rights(), routine.owner),
+                 [&] { return WithSettings(routine.settings, work); });
+}
+
+sql::SqlStatus CodeSession::WithSettings(const std::vector<catalog::NamedValue>& wanted,
+                                         const plpgsql::Work& work) {
   Settings& settings = session_.settings_;
   const Settings::Mark before = settings.SetMark();
   std::vector<std::string> outer_values;
   sql::SqlStatus status;
-  for (const catalog::NamedValue& setting : routine.settings) {
+  for (const catalog::NamedValue& setting : wanted) {
     const sql::SqlResult<std::string> outer = settings.Show(setting.name);
     outer_values.push_back(outer.ok() ? *outer : "");
     if (status.ok())
       status = ChangeSetting(session_.parts_, setting.name, setting.value, /*local=*/true);
   }
   const Settings::Mark after = settings.SetMark();
-  if (status.ok()) {
-    const CurrentRole::Imposed role(&session_.role_, routine.security_definer ? routine.owner : 0);
-    status = work();
-  }
+  if (status.ok()) status = work();
 
   // Going back leaves no entries for undo behind, however often the function is called. It is not
   // possible if the function has changed other settings, which stay changed.
@@ -168,9 +188,9 @@ sql::SqlStatus CodeSession::AsRoutine(const catalog::RoutineDescriptor& routine,
     settings.RollbackTo(before);
     return status;
   }
-  for (size_t i = 0; i < outer_values.size(); ++i) {
+  for (size_t i = outer_values.size(); i-- > 0;) {
     SQL_RETURN_IF_ERROR(
-        ChangeSetting(session_.parts_, routine.settings[i].name, outer_values[i], /*local=*/true));
+        ChangeSetting(session_.parts_, wanted[i].name, outer_values[i], /*local=*/true));
   }
   return {};
 }

@@ -48,6 +48,8 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
   // from an earlier run of the statement.
   void SendNotice(const std::function<void()>& send);
 
+  catalog::Rights rights() override { return session_.rights(); }
+  sql::SqlStatus RunWith(const catalog::Rights& rights, const plpgsql::Work& work) override;
   sql::SqlStatus BeforeCode(const planner::Plan& plan) override;
   sql::SqlResult<sql::Datum> FireTrigger(const executor::TriggerCall& call) override {
     return runtime_.FireTrigger(call);
@@ -102,6 +104,8 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
     uint64_t epoch = 0;
   };
 
+  sql::SqlStatus WithSettings(const std::vector<catalog::NamedValue>& wanted,
+                              const plpgsql::Work& work);
   sql::SqlStatus Nest(bool keeps_snapshot, const plpgsql::Work& work);
   sql::SqlStatus RunPortal(Portal* portal, plpgsql::QueryResult* result,
                            const plpgsql::RowSink& sink);

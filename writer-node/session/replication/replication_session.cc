@@ -47,7 +47,8 @@ ReplicationSession::ReplicationSession(Session* session)
 sql::SqlStatus ReplicationSession::RequireReplicationRole() {
   SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr catalog, session_->StrongCatalog());
   const catalog::RolePtr role = catalog->FindRoleByOid(session_->current_role());
-  if (role != nullptr && (role->superuser || role->replication)) return {};
+  if (role != nullptr && (role->superuser || role->replication) && !session_->rights().confined)
+    return {};
   return {"42501", "must be superuser or replication role to use replication slots"};
 }
 
