@@ -9,7 +9,9 @@
 #include <mutex>
 
 #include "common/base/check.h"
+#include "common/base/work_context.h"
 #include "common/env/crash.h"
+#include "common/env/fair_share.h"
 #include "common/env/fiber_stack.h"
 #include "common/env/loop_lock.h"
 #include "common/env/time_slice.h"
@@ -44,7 +46,10 @@ class Fiber : public std::enable_shared_from_this<Fiber> {
     PostResume();
   }
   void PostResume() {
-    loop.PostPinned([this] { Resume(); });
+    loop.PostPinned([this] {
+      if (share == nullptr) return Resume();
+      share->Run(share_group, [this] { Resume(); });
+    });
   }
   // On the loop's stack: runs the fiber until it blocks or ends.
   void Resume();
@@ -61,6 +66,9 @@ class Fiber : public std::enable_shared_from_this<Fiber> {
   SwitchContext loop_side;
   FiberEvent ended;
   CrashNote crash_note;
+  WorkContext context;         // its own while it is suspended
+  FairShare* share = nullptr;  // null: it runs whenever it is woken
+  uint64_t share_group = 0;
   FiberEvent::Waiter* cancellable_wait = nullptr;  // set while it blocks and may be cancelled
   int shields = 0;
   bool cancelled = false;
@@ -101,7 +109,9 @@ void Fiber::Resume() {
   current_fiber = this;
   time_slice_began.reset();
   loop_side.PrepareCurrent();
+  std::swap(work_context, context);
   loop_side.SwitchTo(own_side, /*final=*/false);
+  std::swap(work_context, context);
   current_fiber = nullptr;
   if (!done) return;
   crash_note.Release();
@@ -158,6 +168,13 @@ FiberHandle Spawn(Loop& loop, std::string name, Task body, FiberOptions options)
   auto fiber = std::make_shared<Fiber>(loop, std::move(name), std::move(body));
   fiber->Start(options.stack_bytes);
   return FiberHandle(std::move(fiber));
+}
+
+void FairShare::Join(uint64_t group) {
+  Fiber& fiber = Current();
+  BOREALIS_CHECK(&fiber.loop == &loop_);
+  fiber.share = this;
+  fiber.share_group = group;
 }
 
 bool InFiber() {

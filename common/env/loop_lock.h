@@ -5,6 +5,8 @@
 // the fiber may use only what it owns and what is immutable.
 #pragma once
 
+#include "common/base/work_context.h"
+
 namespace borealis::env {
 namespace internal {
 
@@ -27,8 +29,10 @@ inline bool LoopLockReleased() {
 }
 
 // Takes the lock back if the fiber has released it. The fiber then keeps it, also after the caller
-// has returned, so whatever leads to shared data needs only to begin with this call.
+// has returned, so whatever leads to shared data needs only to begin with this call. That is
+// also how watched work learns that it has reached shared data.
 inline void HoldLoopLock() {
+  NoteSharedData();
   if (LoopLockReleased()) [[unlikely]] {
     internal::RelockLoopGroup();
   }

@@ -1,2 +1,2 @@
 # Replaces operator new and delete in the programs that link it: block_cache.h.
-borealis_module(heap)
+borealis_module(heap DEPS base)

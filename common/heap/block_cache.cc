@@ -8,6 +8,9 @@
 #include <new>
 #include <utility>
 
+#include "common/base/work_context.h"
+#include "common/heap/accounting.h"
+
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define BOREALIS_SANITIZER_OWNS_HEAP
 #elif defined(__has_feature)
@@ -46,7 +49,9 @@ constexpr size_t BytesOfClass(size_t size_class) {
   return 16 * size_class + 8;
 }
 
-constexpr size_t kLargestBlockBytes = BytesOfClass(kClasses - 1);
+static_assert(BytesOfClass(kClasses - 1) == kLargestSmallBlockBytes);
+// No allocator rounds a smaller request up to the size at which a block has a tag.
+constexpr size_t kFirstTaggedClass = kClasses / 2;
 static_assert(kSmallClasses * kSmallClassBytesMax + (kClasses - kSmallClasses) * kClassBytesMax <=
               kCachedBytesMax);
 
@@ -77,6 +82,8 @@ struct FreeList {
 struct ThreadCache {
   FreeList lists[kClasses] = {};
   bool was_opened = false;
+  ptrdiff_t bytes_until_sample = kBytesPerSample;
+  uint32_t random = 1;
 };
 
 [[gnu::tls_model("initial-exec")]] constinit thread_local ThreadCache cache;
@@ -108,7 +115,31 @@ struct OpenCache {
   }
 }
 
-[[gnu::noinline]] void FreeToHeap(void* block) {
+[[gnu::noinline]] void* AllocateLarge(size_t bytes) {
+  if (bytes > SIZE_MAX / 2) throw std::bad_alloc();
+  if (WorkWatch* const watch = work_context.watch) watch->Spend(bytes, bytes);
+  void* const block = AllocateFromHeap(bytes + kTagBytes);
+  TagBlock(block, work_context.account);
+  return block;
+}
+
+[[gnu::noinline]] void* AllocateSmall(size_t size_class) {
+  void* const block = AllocateFromHeap(BytesOfClass(size_class));
+  if (size_class >= kFirstTaggedClass) TagBlock(block, nullptr);
+  return block;
+}
+
+// Returns null if the block is to be an ordinary one. The distance between samples varies, or a
+// loop could always be sampled at the same one of its allocations.
+[[gnu::noinline]] void* TakeSample() {
+  cache.random = cache.random * 1664525 + 1013904223;
+  cache.bytes_until_sample = kBytesPerSample / 2 + (cache.random >> 8) % kBytesPerSample;
+  SpendWork(kBytesPerSample);
+  return work_context.account != nullptr ? AllocateSample(work_context.account) : nullptr;
+}
+
+[[gnu::noinline]] void FreeToHeap(void* block, size_t size_class) {
+  if (size_class >= kClasses) UntagBlock(block);
 #ifdef _GLIBCXX_ASSERTIONS
   Poison(block, malloc_usable_size(block));
 #endif
@@ -118,16 +149,27 @@ struct OpenCache {
 }
 
 inline void* Allocate(size_t bytes) {
-  if (bytes > kLargestBlockBytes) return AllocateFromHeap(bytes);
+  if (bytes > kLargestSmallBlockBytes) return AllocateLarge(bytes);
   const size_t size_class = ClassOfRequest(bytes);
+  cache.bytes_until_sample -= static_cast<ptrdiff_t>(BytesOfClass(size_class + 1) - 8);
+  if (cache.bytes_until_sample < 0) [[unlikely]] {
+    if (void* const block = TakeSample()) return block;
+  }
   FreeList& list = cache.lists[size_class];
-  if (list.first == nullptr) return AllocateFromHeap(BytesOfClass(size_class));
+  if (list.first == nullptr) return AllocateSmall(size_class);
   ++list.room;
   return std::exchange(list.first, list.first->next);
 }
 
+// Returns the class of a block whose requested size is not known; a large one is beyond all.
+inline size_t ClassOfBlock(void* block) {
+  const size_t bytes = malloc_usable_size(block);
+  return bytes >= kLargestSmallBlockBytes + kTagBytes ? kClasses : (bytes - 8) / 16;
+}
+
 inline void Free(void* block, size_t size_class) {
-  if (size_class >= kClasses || cache.lists[size_class].room == 0) return FreeToHeap(block);
+  if (size_class >= kClasses || cache.lists[size_class].room == 0)
+    return FreeToHeap(block, size_class);
   FreeList& list = cache.lists[size_class];
   --list.room;
   Poison(block, BytesOfClass(size_class));
@@ -161,6 +203,7 @@ void* operator new(std::size_t bytes) {
 // A preloaded allocator has its own version of this form. Its blocks may be smaller than their
 // class, yet the sized operator delete would cache them.
 void* operator new(std::size_t bytes, const std::nothrow_t&) noexcept {
+  const borealis::UnwatchedScope unwatched;
   try {
     return borealis::heap::Allocate(bytes);
   } catch (const std::bad_alloc&) {
@@ -173,10 +216,12 @@ void operator delete(void* block, const std::nothrow_t&) noexcept {
 }
 
 void operator delete(void* block) noexcept {
-  if (block != nullptr) borealis::heap::Free(block, (malloc_usable_size(block) - 8) / 16);
+  if (borealis::heap::IsSample(block)) return borealis::heap::FreeSample(block);
+  if (block != nullptr) borealis::heap::Free(block, borealis::heap::ClassOfBlock(block));
 }
 
 void operator delete(void* block, std::size_t bytes) noexcept {
+  if (borealis::heap::IsSample(block)) return borealis::heap::FreeSample(block);
   if (block != nullptr) borealis::heap::Free(block, borealis::heap::ClassOfRequest(bytes));
 }
 

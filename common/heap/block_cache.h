@@ -9,6 +9,9 @@
 // may be freed by another thread than the one that allocated it. Builds with a sanitizer have no
 // cache.
 //
+// Each allocation is also charged to the thread's WorkContext (accounting.h), whose watch may
+// interrupt the caller by throwing. The nothrow form of operator new is never interrupted.
+//
 // Test builds, which define _GLIBCXX_ASSERTIONS, overwrite each block when it is deleted.
 #pragma once
 

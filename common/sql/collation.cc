@@ -2,6 +2,7 @@
 
 #include <mutex>
 
+#include "common/base/work_context.h"
 #include "common/sql/text/collator.h"
 
 namespace borealis::sql {
@@ -20,6 +21,7 @@ class LocaleCollator final : public Collator {
 
  private:
   const IcuCollator& Get() const {
+    const UnwatchedScope unwatched;
     std::call_once(opened_, [this] { collator_ = IcuCollator::Open(locale_).value(); });
     return *collator_;
   }

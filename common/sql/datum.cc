@@ -5,6 +5,7 @@
 
 #include "common/base/checksum.h"
 #include "common/sql/io.h"
+#include "common/sql/long_work.h"
 #include "common/sql/numbers/small_numeric.h"
 #include "common/sql/numeric.h"
 #include "common/sql/types/core_types.h"
@@ -56,7 +57,13 @@ void Datum::Ref() const {
 
 void Datum::Unref() const {
   if (kind_ == DatumKind::kArray) {
-    if (u_.array->refs.fetch_sub(1, std::memory_order_acq_rel) == 1) delete u_.array;
+    if (u_.array->refs.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+    std::vector<Datum>& elements = u_.array->value.elements;
+    const auto is_by_value = [](const Datum& d) {
+      return !d.is_null() && d.kind_ < DatumKind::kString;
+    };
+    if (!elements.empty() && !is_by_value(elements.back())) DisposeIfLarge(&elements);
+    delete u_.array;
     return;
   }
   if (kind_ == DatumKind::kRecord) {
@@ -207,6 +214,7 @@ int CompareByKind(const Type&, const Datum& a, const Datum& b) {
 }
 
 int CompareTyped(const Type& type, const Datum& a, const Datum& b) {
+  SpendWork(8 + (a.kind() == DatumKind::kString ? a.string_value().size() / 16 : 0));
   if (a.kind() == DatumKind::kInt && b.kind() == DatumKind::kInt) return CompareDatums(a, b);
   // Anonymous records of different shapes can meet in one column.
   if (a.kind() != b.kind()) return a.kind() < b.kind() ? -1 : 1;

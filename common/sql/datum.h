@@ -55,7 +55,7 @@ class Datum {
   ~Datum() {
     if (on_heap()) Unref();
   }
-  Datum(const Datum& other) noexcept {
+  Datum(const Datum& other) {
     Copy(other);
     if (indirect()) Own();
   }
@@ -63,7 +63,7 @@ class Datum {
     Copy(other);
     other.kind_ = DatumKind::kNull;
   }
-  Datum& operator=(const Datum& other) noexcept {
+  Datum& operator=(const Datum& other) {
     if (indirect() || other.indirect()) return *this = Datum(other);
     if (this != &other) Copy(other);
     return *this;

@@ -2,6 +2,7 @@
 // conditions are made of, run inline (Function::fast).
 #include <algorithm>
 
+#include "common/sql/call_body.h"
 #include "common/sql/collation.h"
 #include "common/sql/eval_internal.h"
 #include "common/sql/expr.h"
@@ -63,9 +64,11 @@ SqlStatus RunBody(const Expr& e, EvalContext& context, const Datum* args, size_t
       }
     }
   }
-  out->SetNull();
   CallInfo call{context, f, e.args, e.type, e.input_collation.get()};
-  return f.body(call, args, n, out);
+  return CallBody(f, context, {args, n}, [&] {
+    out->SetNull();
+    return f.body(call, args, n, out);
+  });
 }
 
 // Calls a function with the elements of its VARIADIC array as separate arguments.
@@ -114,7 +117,9 @@ inline const Datum* LeafValue(const Expr& e, const EvalContext& context, const D
       SQL_RETURN_IF_ERROR(EvalInto(*e.args[i], context, row, &args[i]));
     }
   }
-  return e.all ? RunVariadic(e, context, args, out) : RunBody(e, context, args, n, out);
+  if (!e.all) return RunBody(e, context, args, n, out);
+  return CallBody(*e.function, context, {args, n},
+                  [&] { return RunVariadic(e, context, args, out); });
 }
 
 // The operator of e over two values. A strict operator: null if either is.
@@ -278,16 +283,20 @@ bool IsSearchable(const Expr& e) {
           (f.fast != kFastNone && FindType(f.args[0])->category == TypeCategory::kNumeric));
 }
 
-// Returns the items in order, each once, a null last.
-Datum SortedItems(const Type& type, std::vector<Datum> items) {
-  std::sort(items.begin(), items.end(), [&type](const Datum& a, const Datum& b) {
-    return CompareForSort(type, a, b, false, false) < 0;
+// Returns the items in order, each once, a null last. Returns null if the statement has to end.
+Datum SortedItems(const Type& type, const std::vector<Datum>& unsorted) {
+  const SqlResult<Datum> sorted = ComputeLong(WeightOf(unsorted), [&]() -> SqlResult<Datum> {
+    std::vector<Datum> items = unsorted;
+    std::sort(items.begin(), items.end(), [&type](const Datum& a, const Datum& b) {
+      return CompareForSort(type, a, b, false, false) < 0;
+    });
+    items.erase(
+        std::unique(items.begin(), items.end(),
+                    [&type](const Datum& a, const Datum& b) { return NotDistinct(type, a, b); }),
+        items.end());
+    return Datum::Array(type.oid, std::move(items));
   });
-  items.erase(
-      std::unique(items.begin(), items.end(),
-                  [&type](const Datum& a, const Datum& b) { return NotDistinct(type, a, b); }),
-      items.end());
-  return Datum::Array(type.oid, std::move(items));
+  return sorted.ok() ? *sorted : Datum();
 }
 
 // Gives an IN list, ANY or ALL over many constants their SortedItems() as its `value`.
@@ -306,7 +315,7 @@ void SortItems(Expr* e) {
     }
   }
   if (items.size() < kSortedItemsMin || !IsSearchable(*e)) return;
-  e->value = SortedItems(e->args[0]->type, std::move(items));
+  e->value = SortedItems(e->args[0]->type, items);
 }
 
 // Returns the SortedItems() of an array that the node meets again, as that of `= ANY($1)`; null
@@ -418,8 +427,11 @@ SqlResult<Datum> ConvertByText(const Expr& e, EvalContext& context, const Datum&
     *out = CachedResultOf(e, context).output;
     return {};
   }
-  SQL_ASSIGN_OR_RETURN(*out, e.kind == ExprKind::kArrayCast ? ConvertArray(e, context, value)
-                                                            : ConvertByText(e, context, value));
+  SQL_RETURN_IF_ERROR(RunStep(context, WeightOf(value), [&]() -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(*out, e.kind == ExprKind::kArrayCast ? ConvertArray(e, context, value)
+                                                              : ConvertByText(e, context, value));
+    return {};
+  }));
   if (repeats) CachedResultOf(e, context).Set(e, value, *out);
   return {};
 }
@@ -454,8 +466,11 @@ SqlResult<Datum> ConvertByText(const Expr& e, EvalContext& context, const Datum&
                                        Datum* out) {
   SQL_RETURN_IF_ERROR(EvalInto(*e.args[0], context, row, out));
   if (out->is_null()) return {};
-  SQL_ASSIGN_OR_RETURN(*out, ApplyTypmod(e.type, std::move(*out), e.explicit_cast));
-  return {};
+  const Datum value = std::move(*out);
+  return RunStep(context, WeightOf(value), [&]() -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(*out, ApplyTypmod(e.type, value, e.explicit_cast));
+    return {};
+  });
 }
 
 [[gnu::noinline]] SqlStatus EvalParam(const Expr& e, EvalContext& context, Datum* out) {
@@ -562,9 +577,13 @@ SqlStatus CompareSubplanRow(const Expr& subplan, EvalContext& context, const Dat
                   boolean, subplan.args[i]->type.collation.get()};
     const Datum pair[] = {left[i], right[i]}, swapped[] = {right[i], left[i]};
     Datum holds, reverse;
-    SQL_RETURN_IF_ERROR(call.function.body(call, pair, 2, &holds));
+    const auto apply = [&call](const Datum* args, Datum* result) {
+      return CallBody(call.function, call.context, {args, 2},
+                      [&] { return call.function.body(call, args, 2, result); });
+    };
+    SQL_RETURN_IF_ERROR(apply(pair, &holds));
     // An ordering operator gives the same both ways only for equal values.
-    if (ordering) SQL_RETURN_IF_ERROR(call.function.body(call, swapped, 2, &reverse));
+    if (ordering) SQL_RETURN_IF_ERROR(apply(swapped, &reverse));
     if (ordering ? holds.is_true() == reverse.is_true() : holds.is_true() == (op == "=")) continue;
     *out = holds;
     return {};
@@ -633,7 +652,13 @@ void FoldConstants(ExprPtr* expr) {
   if (NeedsDefaultCollation(e)) return;
   EvalContext context;
   Datum value;
+  work_context.unchecked_cost = 0;
   if (!EvalInto(e, context, nullptr, &value).ok()) return;
+  // There is no session to check, and a statement may have many large constants.
+  if (work_context.unchecked_cost > WorkWatch::kLoopCostMax / 2 && work_context.owner != nullptr &&
+      work_context.watch == nullptr) {
+    work_context.owner->GiveWay();
+  }
   ExprPtr folded = MakeConst(e.type, std::move(value));
   folded->location = e.location;
   *expr = std::move(folded);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "common/sql/arrays.h"
+#include "common/sql/call_body.h"
 #include "common/sql/eval_internal.h"
 #include "common/sql/functions_internal.h"
 #include "common/sql/user_types.h"
@@ -82,6 +83,7 @@ SqlResult<Datum> AssignPart(const Expr& e, const Operands& operands, Datum part)
 // build.
 bool FitsAsText(const Datum& value, int depth, int64_t* budget) {
   constexpr int kFreeLevels = 3;
+  SpendWork(8);
   const size_t bytes = value.kind() == DatumKind::kString ? value.string_value().size() : 0;
   *budget -= static_cast<int64_t>(bytes + sizeof(Datum)) << std::max(0, depth - kFreeLevels);
   if (*budget < 0) return false;
@@ -92,7 +94,18 @@ bool FitsAsText(const Datum& value, int depth, int64_t* budget) {
                      [&](const Datum& part) { return FitsAsText(part, depth + 1, budget); });
 }
 
-SqlResult<Datum> MakeRowValue(const Expr& e, Operands fields) {
+// Returns what `make` does. It takes time in proportion to `weight`, and to its result.
+template <typename Make>
+SqlResult<Datum> MakeInStep(EvalContext& context, size_t weight, const Make& make) {
+  Datum value;
+  SQL_RETURN_IF_ERROR(RunStep(context, weight, [&]() -> SqlStatus {
+    SQL_ASSIGN_OR_RETURN(value, make());
+    return {};
+  }));
+  return value;
+}
+
+SqlResult<Datum> MakeRowValue(const Expr& e, EvalContext& context, Operands fields) {
   // An untyped parameter is a text field, even if a later use in the statement gave it a type.
   for (size_t i = 0; i < fields.size(); ++i) {
     if (e.args[i]->type.oid != oid::kUnknown || fields[i].is_null()) continue;
@@ -103,19 +116,24 @@ SqlResult<Datum> MakeRowValue(const Expr& e, Operands fields) {
     return field.kind() >= DatumKind::kArray;
   });
   Datum record = Datum::Record(e.type.definition, std::move(fields));
-  int64_t budget = int64_t{1} << 30;
-  if (!nests || FitsAsText(record, 0, &budget)) return record;
-  return SqlStatus("54000", "row is too big or nested too deeply");
+  if (!nests) return record;
+  return MakeInStep(context, 0, [&]() -> SqlResult<Datum> {
+    int64_t budget = int64_t{1} << 30;
+    if (FitsAsText(record, 0, &budget)) return record;
+    return SqlStatus("54000", "row is too big or nested too deeply");
+  });
 }
 
 SqlResult<Datum> Combine(const Expr& e, EvalContext& context, const Datum* row, Operands operands) {
   Datum last;
   switch (e.kind) {
     case ExprKind::kArray:
-      if (e.all) return StackArrays(ElementType(e.type).oid, operands);
+      if (e.all)
+        return MakeInStep(context, 0,
+                          [&] { return StackArrays(ElementType(e.type).oid, operands); });
       return Datum::Array(ElementType(e.type).oid, std::move(operands));
     case ExprKind::kRowValue:
-      return MakeRowValue(e, std::move(operands));
+      return MakeRowValue(e, context, std::move(operands));
     case ExprKind::kDomainCheck:
       SQL_RETURN_IF_ERROR(CheckDomain(e.type, operands[0], IoOf(context)));
       return std::move(operands[0]);
@@ -126,14 +144,16 @@ SqlResult<Datum> Combine(const Expr& e, EvalContext& context, const Datum* row, 
     default:
       break;
   }
-  if (operands.size() == e.args.size()) return SelectPart(e, operands);
+  const auto select = [&] { return SelectPart(e, operands); };
+  if (operands.size() == e.args.size())
+    return e.kind == ExprKind::kField ? select() : MakeInStep(context, 0, select);
   if (e.all) {
-    SQL_ASSIGN_OR_RETURN(const Datum old, SelectPart(e, operands));
+    SQL_ASSIGN_OR_RETURN(const Datum old, MakeInStep(context, 0, select));
     SQL_RETURN_IF_ERROR(EvalWithValue(*e.args.back(), old, context, row, &last));
   } else {
     SQL_RETURN_IF_ERROR(EvalInto(*e.args.back(), context, row, &last));
   }
-  return AssignPart(e, operands, std::move(last));
+  return MakeInStep(context, 0, [&] { return AssignPart(e, operands, last); });
 }
 
 }  // namespace

@@ -94,6 +94,7 @@ struct Function {
   // those of `args`, `result` and `columns`. The schema of a built-in function is empty.
   std::string_view schema = {};
   std::vector<Type> user_types = {};
+  bool has_user_code = false;  // the body runs SQL or PL/pgSQL, which shares the loop by itself
 };
 
 // ---- look-up, PostgreSQL's chapter 10

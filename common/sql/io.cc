@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/sql/keywords.h"
+#include "common/sql/long_work.h"
 #include "common/sql/text/plain_text.h"
 #include "common/sql/types/core_types.h"
 #include "common/sql/user_types.h"
@@ -19,7 +20,10 @@ SqlResult<Datum> ReadValue(ReadFunction TypeInfo::*format, const Type& type, std
   if (info == nullptr || info->*format == nullptr) {
     return SqlStatus("0A000", "cannot accept a value of type " + TypeName(type));
   }
-  SqlResult<Datum> value = (info->*format)(base, data, io);
+  const auto read = [&] { return (info->*format)(base, data, io); };
+  constexpr size_t kUnwatchedBytesMax = 256;
+  SqlResult<Datum> value =
+      data.size() <= kUnwatchedBytesMax ? read() : ComputeLong(data.size(), read);
   if (value.ok() && base.typmod >= 0 && info->kind != DatumKind::kArray) {
     value = ApplyTypmod(base, std::move(value).value(), false);
   }

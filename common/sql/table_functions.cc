@@ -1,6 +1,7 @@
 // Functions in FROM: generate_series, pg_options_to_table and their like.
 #include <algorithm>
 
+#include "common/sql/call_body.h"
 #include "common/sql/functions_internal.h"
 #include "common/sql/keywords.h"
 #include "common/sql/user_types.h"
@@ -29,6 +30,7 @@ class IntSeries : public TableFunctionRows {
 class FixedRows : public TableFunctionRows {
  public:
   explicit FixedRows(std::vector<Row> rows) : rows_(std::move(rows)) {}
+  ~FixedRows() override { DisposeIfLarge(&rows_); }
   SqlResult<bool> Next(Row* row) override {
     if (at_ >= rows_.size()) return false;
     *row = std::move(rows_[at_++]);
@@ -120,7 +122,13 @@ SqlResult<TableFunctionRowsPtr> OpenTableFunction(TableCall call) {
   if (call.function.strict && std::any_of(call.args.begin(), call.args.end(), is_null)) {
     return MakeFixedRows({});
   }
-  return call.function.open(call);
+  TableFunctionRowsPtr rows;
+  SQL_RETURN_IF_ERROR(CallBody(call.function, call.context, call.args, [&]() -> SqlStatus {
+    TableCall attempt = call;  // a body may move from its arguments
+    SQL_ASSIGN_OR_RETURN(rows, call.function.open(attempt));
+    return {};
+  }));
+  return rows;
 }
 
 }  // namespace borealis::sql

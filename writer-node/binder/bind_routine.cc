@@ -253,6 +253,7 @@ std::shared_ptr<const UserFunction> FunctionOf(Binder& binder, const catalog::Ro
     f->open = builtin->open;
   }
   if (routine->is_range_constructor()) f->body = sql::RangeConstructorBody(routine->source);
+  f->has_user_code = f->body == CallUserFunction;
   DescribeParameters(binder.catalog_, f.get());
   std::vector<sql::TypeOid> types = f->args;
   types.push_back(f->result);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/test_build.h"
+#include "common/base/work_context.h"
 #include "common/env/give_way.h"
 #include "common/wire/keys.h"
 
@@ -216,6 +217,7 @@ Status Pool::ScanMissed(Version version, const ScanSpec& spec, BorrowedPage* pag
 
 void Pool::Keep(Version version, const ScanSpec& spec, const BorrowedPage& page,
                 PageCache::Room room) {
+  const AccountScope shared;
   if (spec.reverse) {
     const std::vector<RowView> ascending(page.rows.rbegin(), page.rows.rend());
     cache_.Install(version, page.more ? page.resume : spec.start, spec.end, ascending, room);

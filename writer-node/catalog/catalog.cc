@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "common/base/work_context.h"
 #include "writer-node/catalog/definition_fence.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/past.h"
@@ -99,6 +100,7 @@ Result<SnapshotPtr> Catalog::LoadAt(Version version) {
 }
 
 Status Catalog::Load(std::chrono::milliseconds timeout) {
+  const AccountScope shared;
   const env::Clock& clock = env::CurrentFiberLoop().clock();
   const env::MonotonicTime deadline = clock.Monotonic() + timeout;
   // Another fiber's load is waited for.
@@ -184,6 +186,7 @@ SnapshotPtr Catalog::Latest() const {
 }
 
 SnapshotPtr Catalog::LatestFor(Oid database) {
+  const AccountScope shared;
   SnapshotPtr& view = latest_views_[database];
   if (view == nullptr) view = latest_->ForDatabase(database);
   return view;

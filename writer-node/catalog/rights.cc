@@ -4,6 +4,7 @@
 // code calls, and only SECURITY DEFINER ends it, which the author must be allowed to call.
 #include "writer-node/catalog/rights.h"
 
+#include "writer-node/catalog/planted_hole.h"
 #include "writer-node/catalog/privileges.h"
 
 namespace borealis::catalog {
@@ -34,7 +35,7 @@ bool MayExecute(const CatalogSnapshot& catalog, const Rights& rights,
 
 Rights RightsOfInvoker(const CatalogSnapshot& catalog, Rights caller, Oid owner,
                        bool foreign_call) {
-  if (!IsOpen(catalog)) return caller;
+  if (!IsOpen(catalog) || HoleIs(Hole::kUnconfinedCode)) return caller;
   if (caller.author == 0 && !Trusts(catalog, caller.role, owner)) caller.author = owner;
   caller.confined |= foreign_call || caller.author != 0;
   return caller;
@@ -51,7 +52,8 @@ Rights RightsOfDefiner(Rights caller, Oid owner) {
 // A guest keeps its role: it may have written the code itself, and the owner may see rows that
 // policies hide from it.
 Rights RightsOfAction(const CatalogSnapshot& catalog, Rights caller, Oid owner) {
-  if (!IsGuestOf(catalog, caller, owner)) caller.role = owner;
+  if (!IsGuestOf(catalog, caller, owner) && !HoleIs(Hole::kMaintenanceAsCaller))
+    caller.role = owner;
   caller.imposed = true;
   return caller;
 }

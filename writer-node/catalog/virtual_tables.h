@@ -124,6 +124,8 @@ struct VirtualContext {
   // Supplies the current user and printed definitions. Without one, every row is visible and
   // definitions are NULL.
   sql::SessionContext* session = nullptr;
+  // Returns whether the running code is confined, and so sees no session's work. May be unset.
+  std::function<bool()> is_confined;
   std::function<std::vector<PreparedRow>()> prepared;
   std::function<std::vector<CursorRow>()> cursors;
   std::function<std::vector<SettingRow>()> settings;

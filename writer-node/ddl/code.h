@@ -44,6 +44,9 @@ SqlStatus MoveRoutine(Context& c, RoutineDescriptor routine, const Placement& pl
                       const std::string& name);
 
 // ---- triggers.cc
+// Fails with 42501 if the current role may not make `function` a trigger of the table.
+SqlStatus CheckMayAttach(const Context& c, const catalog::TableDescriptor& table,
+                         catalog::Oid function);
 SqlStatus CreateTrigger(Context& c, const parser::CreateTriggerStmt& statement);
 // Also serves policies.
 SqlStatus AlterTablePart(Context& c, const parser::AlterTablePartStmt& statement);

@@ -98,6 +98,9 @@ class Heir {
     std::vector<TriggerDescriptor>& triggers = child_->triggers;
     const auto old = std::ranges::find(triggers, of_parent.oid, &TriggerDescriptor::parent);
     const bool for_rows = (of_parent.type & catalog::kTriggerForEachRow) != 0;
+    if (for_rows && (old == triggers.end() || old->function != copy.function ||
+                     old->arguments != copy.arguments))
+      SQL_RETURN_IF_ERROR(CheckMayAttach(c_, *child_, copy.function));
     if (old != triggers.end()) {
       if (!for_rows) {
         return sql::FeatureNotSupported(

@@ -189,6 +189,8 @@ SqlStatus AlterPart(Context& c, const parser::AlterTablePartStmt& statement, Tab
   return StoreWithPartitions(c, table);
 }
 
+}  // namespace
+
 // A trigger runs unconfined if the owners of its table and its function are both trusted. So an
 // open database does not let a third role combine the two.
 SqlStatus CheckMayAttach(const Context& c, const TableDescriptor& table, Oid function) {
@@ -203,8 +205,6 @@ SqlStatus CheckMayAttach(const Context& c, const TableDescriptor& table, Oid fun
   }
   return c.RequireTrueOwner(table);
 }
-
-}  // namespace
 
 SqlStatus CreateTrigger(Context& c, const parser::CreateTriggerStmt& statement) {
   const auto may_create = [&](const Relation& found) -> SqlStatus {

@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "common/sql/long_work.h"
 #include "writer-node/executor/binary_text.h"
 #include "writer-node/executor/copy.h"
 #include "writer-node/executor/copy_parse.h"
@@ -77,7 +78,7 @@ sql::SqlResult<Bytes> CopyOut::Begin() {
 }
 
 sql::SqlResult<Bytes> CopyOut::EncodeTuple(const sql::Row& row) {
-  Bytes out = std::exchange(unsent_header_, {});
+  Bytes out = unsent_header_;
   PutU8(&out, static_cast<uint8_t>(columns_.size() >> 8));
   PutU8(&out, static_cast<uint8_t>(columns_.size()));
   const sql::Encoding& encoding =
@@ -93,6 +94,7 @@ sql::SqlResult<Bytes> CopyOut::EncodeTuple(const sql::Row& row) {
     PutU32BE(&out, static_cast<uint32_t>(value.size()));
     out += value;
   }
+  unsent_header_.clear();  // last, since this may be interrupted and called again
   return out;
 }
 

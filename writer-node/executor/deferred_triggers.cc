@@ -12,7 +12,7 @@ namespace {
 
 using EventBatches = std::vector<std::shared_ptr<const RowStore>>;
 
-constexpr ptrdiff_t kEventHeaderValues = 4;
+constexpr ptrdiff_t kEventHeaderValues = 5;
 
 // Fires the event, or returns false if it is to wait.
 SqlResult<bool> FireIfDue(const ExecContext& context, const TriggerEvent& event, bool all) {
@@ -25,11 +25,19 @@ SqlResult<bool> FireIfDue(const ExecContext& context, const TriggerEvent& event,
       std::ranges::find(table->triggers, event.trigger, &catalog::TriggerDescriptor::oid);
   if (trigger == table->triggers.end()) return true;
   if (!all && IsDeferredTrigger(*context.txn, *table, *trigger)) return false;
-  SQL_RETURN_IF_ERROR(context.code
-                          ->FireTrigger({table, *trigger, event.event,
-                                         event.old_row.empty() ? nullptr : &event.old_row,
-                                         event.new_row.empty() ? nullptr : &event.new_row})
-                          .status());
+  const auto fire = [&] {
+    return context.code
+        ->FireTrigger({table, *trigger, event.event,
+                       event.old_row.empty() ? nullptr : &event.old_row,
+                       event.new_row.empty() ? nullptr : &event.new_row})
+        .status();
+  };
+  catalog::Rights rights = context.code->rights();
+  if (event.confined_by) {
+    rights.confined = true;
+    rights.author = *event.confined_by;
+  }
+  SQL_RETURN_IF_ERROR(context.code->RunWith(rights, fire));
   return true;
 }
 
@@ -39,7 +47,7 @@ sql::Row TriggerEvent::ToRow() const {
   sql::Row row;
   row.reserve(kEventHeaderValues + old_row.size() + new_row.size());
   row.assign({Datum::Int(table.value()), Datum::Int(trigger), Datum::Int(event),
-              Datum::Int(std::ssize(old_row))});
+              Datum::Int(std::ssize(old_row)), confined_by ? Datum::Int(*confined_by) : Datum()});
   row.insert(row.end(), old_row.begin(), old_row.end());
   row.insert(row.end(), new_row.begin(), new_row.end());
   return row;
@@ -49,7 +57,12 @@ TriggerEvent TriggerEvent::FromRow(const sql::Row& row) {
   const auto number = [&row](size_t at) { return static_cast<uint32_t>(row[at].int_value()); };
   const auto old_row = row.begin() + kEventHeaderValues;
   const auto new_row = old_row + number(3);
-  return {TableId(number(0)), number(1), number(2), {old_row, new_row}, {new_row, row.end()}};
+  return {TableId(number(0)),
+          number(1),
+          number(2),
+          {old_row, new_row},
+          {new_row, row.end()},
+          row[4].is_null() ? std::nullopt : std::optional(number(4))};
 }
 
 bool IsDeferredTrigger(txn::Txn& txn, const catalog::TableDescriptor& table,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "common/sql/error.h"
 #include "writer-node/catalog/snapshot.h"
@@ -19,6 +20,8 @@ struct TriggerEvent {
   uint32_t event = 0;
   sql::Row old_row = {};
   sql::Row new_row = {};
+  // Set if confined code has deferred it, to that code's author. It stays confined when it fires.
+  std::optional<catalog::Oid> confined_by = {};
 
   sql::Row ToRow() const;
   static TriggerEvent FromRow(const sql::Row& row);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/env/give_way.h"
+#include "common/sql/long_work.h"
 #include "common/sql/row.h"
 
 namespace borealis::executor {
@@ -25,6 +26,20 @@ size_t MemoryOf(const sql::Row& row) {
 void SerializeRow(std::span<const sql::Datum> row, Bytes* out) {
   PutVarint(out, row.size());
   for (const sql::Datum& value : row) sql::EncodeDatum(value, out);
+}
+
+// Values may share their bytes, so a row can take far more room here than it did in memory.
+sql::SqlStatus SerializeWithinBudget(std::span<const sql::Datum> row, Bytes* out) {
+  const size_t start = out->size();
+  const auto serialize = [&] {
+    out->resize(start);
+    SerializeRow(row, out);
+    return sql::SqlStatus();
+  };
+  if (sql::WeightOf(row) < sql::kLongWeight) return serialize();
+  sql::SqlStatus status = sql::RunLong(sql::kLongWeight, serialize);
+  if (!status.ok()) out->resize(start);
+  return status;
 }
 
 sql::SqlStatus DeserializeRow(ByteReader* in, sql::Row* row) {
@@ -56,8 +71,9 @@ sql::SqlStatus RowStore::Append(sql::Row row) {
   }
   // A full page is still here if its write failed.
   if (last_page_.size() >= kFullPageBytes) SQL_RETURN_IF_ERROR(WriteLastPage());
-  last_offsets_.push_back(static_cast<uint16_t>(last_page_.size()));
-  SerializeRow(row, &last_page_);
+  const auto offset = static_cast<uint16_t>(last_page_.size());
+  SQL_RETURN_IF_ERROR(SerializeWithinBudget(row, &last_page_));
+  last_offsets_.push_back(offset);
   return last_page_.size() < kFullPageBytes ? sql::SqlStatus() : WriteLastPage();
 }
 

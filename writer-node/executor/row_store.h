@@ -84,6 +84,8 @@ size_t MemoryOf(const sql::Row& row);
 
 // Append and read a row in the format of temporary files.
 void SerializeRow(std::span<const sql::Datum> row, Bytes* out);
+// Does the same for a row that may be large. If it fails, `out` is as before.
+sql::SqlStatus SerializeWithinBudget(std::span<const sql::Datum> row, Bytes* out);
 sql::SqlStatus DeserializeRow(ByteReader* in, sql::Row* row);
 
 // Translates the failure of a temporary file: 53400 beyond temp_file_limit, 53100 for a full disk,

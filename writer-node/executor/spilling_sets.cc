@@ -66,7 +66,7 @@ SqlResult<bool> SpillingRowSet::Insert(const Row& row) {
   SQL_ASSIGN_OR_RETURN(const bool known, BucketContains(bucket, row));
   if (known) return false;
   Bytes rows(bucket);
-  SerializeRow(row, &rows);
+  SQL_RETURN_IF_ERROR(SerializeWithinBudget(row, &rows));
   overflow_->Put(hash, rows);
   SQL_RETURN_IF_ERROR(SpillError(overflow_->Spill()));
   return true;

@@ -25,7 +25,7 @@ size_t SplitRows::FullPageBytes() const {
 SqlStatus SplitRows::Append(size_t part, std::span<const Datum> row) {
   Bytes& page = parts_[part].last_page;
   const size_t before = page.size();
-  SerializeRow(row, &page);
+  SQL_RETURN_IF_ERROR(SerializeWithinBudget(row, &page));
   held_bytes_ += page.size() - before;
   if (page.size() >= FullPageBytes()) SQL_RETURN_IF_ERROR(EndPage(&parts_[part]));
   return held_bytes_ > memory_.bytes() ? memory_.Charge(held_bytes_ - memory_.bytes())

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "common/sql/long_work.h"
 #include "writer-node/executor/constraint_errors.h"
 #include "writer-node/executor/exclusion_check.h"
 #include "writer-node/executor/foreign_key.h"
@@ -374,6 +375,9 @@ SqlResult<std::vector<TableWriter::Step>> TableWriter::PrepareAll(
   steps.reserve(changes.size());
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
+    // Its keys and its encoding are made without a check in between.
+    if (const Row& row = changes[current_].after; sql::WeightOf(row) >= sql::kLongWeight)
+      SQL_RETURN_IF_ERROR(sql::CheckRoomFor(3 * MemoryOf(row)));
     SQL_ASSIGN_OR_RETURN(Step step, Prepare(changes[current_]));
     if (remove_old_keys) SQL_RETURN_IF_ERROR(LockOldKeys(step));
     steps.push_back(std::move(step));

@@ -37,11 +37,14 @@ SqlStatus TriggerQueue::FireAll() {
     const catalog::TriggerDescriptor& trigger =
         *std::ranges::find(table->triggers, event.trigger, &catalog::TriggerDescriptor::oid);
     if (IsDeferredTrigger(state_->txn(), *table, trigger)) {
-      if (state_->context.code->rights().restricted)
+      const catalog::Rights rights = state_->context.code->rights();
+      if (rights.restricted)
         return {"42501", "cannot fire deferred trigger within security-restricted operation"};
       if (deferred == nullptr)
         deferred = std::make_shared<RowStore>(state_->work_memory(), state_->context.space);
-      SQL_RETURN_IF_ERROR(deferred->Append(*row));
+      TriggerEvent later = event;
+      if (rights.confined) later.confined_by = rights.author;
+      SQL_RETURN_IF_ERROR(deferred->Append(later.ToRow()));
       continue;
     }
     const Transition& transition = transitions_[{event.table, event.event}];

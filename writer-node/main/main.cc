@@ -15,6 +15,7 @@
 #include "common/obs/http.h"
 #include "common/obs/process_metrics.h"
 #include "common/rpc/admin_server.h"
+#include "writer-node/catalog/planted_hole.h"
 #include "writer-node/main/writer.h"
 #include "writer-node/session/redact_statement.h"
 
@@ -147,6 +148,10 @@ int main(int argc, char** argv) {
   const writer_main::Flags flags = writer_main::ParseFlagsOrExit(argc, argv);
   obs::LogSink sink;
   sink.SetLevel(*obs::ParseLevel(flags.log_level));
+  if (const char* hole = kTestBuild ? std::getenv("BOREALIS_PLANTED_HOLE") : nullptr) {
+    catalog::planted_hole = catalog::HoleNamed(hole);
+    obs::Logger(&sink, "writer").Warning("running with a planted hole", {{"name", hole}});
+  }
   const Status status = writer_main::Run(flags, sink);
   if (!status.ok()) {
     obs::Logger(&sink, "writer")

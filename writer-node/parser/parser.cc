@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "common/sql/long_work.h"
+#include "common/sql/sqlstate.h"
+#include "writer-node/parser/parse_size.h"
+
 // Last: it includes PostgreSQL's headers.
 #include "writer-node/parser/convert_code.h"
 
@@ -138,7 +142,7 @@ int CharacterPosition(std::string_view text, int byte_offset) {
   return position;
 }
 
-sql::SqlResult<std::vector<ParsedStatement>> Parse(std::string_view text) {
+static sql::SqlResult<std::vector<ParsedStatement>> ParseAtOnce(std::string_view text) {
   const std::string terminated(text);
   try {
     CheckEncoding(text);
@@ -158,6 +162,20 @@ sql::SqlResult<std::vector<ParsedStatement>> Parse(std::string_view text) {
   } catch (const ParseFailure& failure) {
     return StatusOf(failure, text);
   }
+}
+
+// PostgreSQL's parser can neither yield nor stop, and its memory is not seen by operator new.
+sql::SqlResult<std::vector<ParsedStatement>> Parse(std::string_view text) {
+  if (text.size() < kLongTextBytes) return ParseAtOnce(text);
+  return sql::ComputeLong(sql::kLongWeight, [&]() -> sql::SqlResult<std::vector<ParsedStatement>> {
+    if (sql::SqlStatus room = sql::CheckRoomFor(ParseBytesOf(text)); !room.ok()) {
+      if (room.sqlstate() != sql::sqlstate::kOutOfMemory) return room;
+      const std::string why = "The statement is too long to parse. " + room.error().detail;
+      return std::move(room).WithDetail(why).WithHint(
+          "Split it into several statements, or use COPY.");
+    }
+    return ParseAtOnce(text);
+  });
 }
 
 sql::SqlResult<ExprPtr> ParseExpression(std::string_view text) {

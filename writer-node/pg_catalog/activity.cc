@@ -32,6 +32,7 @@ const std::string& DatabaseOf(const RowMaker& rows, const ActivityRow& session) 
 // Returns whether the current role may see what `role` runs.
 bool SeesWorkOf(const RowMaker& rows, Oid role) {
   if (rows.context().session == nullptr) return true;
+  if (rows.context().is_confined && rows.context().is_confined()) return false;
   const RoleAccess access(rows.catalog(), rows.context().session->CurrentRoleOid());
   return access.HasPrivilegesOf(role) || access.HasPrivilegesOf(kReadAllStatsRoleOid);
 }

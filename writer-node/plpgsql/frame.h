@@ -59,7 +59,7 @@ class Frame {
   SqlResult<Value> Evaluate(const Sql& sql);
   SqlResult<Datum> EvaluateAs(const Sql& sql, const sql::Type& type);
   SqlResult<bool> Holds(const Sql& condition);
-  std::string TextOf(const Value& value);
+  SqlResult<std::string> TextOf(const Value& value);
   using Runner = std::function<SqlStatus(const QueryRun&)>;
   // Calls `runner` for the command's statement; for each one, if its text is computed.
   SqlStatus WithQuery(const Sql& sql, const Runner& runner);

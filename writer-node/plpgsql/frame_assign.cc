@@ -8,6 +8,7 @@
 #include "common/sql/arrays.h"
 #include "common/sql/functions_internal.h"
 #include "common/sql/geometry/shapes.h"
+#include "common/sql/long_work.h"
 #include "writer-node/plpgsql/frame.h"
 
 namespace borealis::plpgsql {
@@ -129,8 +130,8 @@ SqlStatus Frame::StoreElement(std::span<const Step> path, const sql::Type& type,
     return {};
   }
   const Datum old = array->is_null() ? Datum::Array(element_type.oid, {}) : *array;
-  SQL_ASSIGN_OR_RETURN(*array,
-                       sql::SetArrayElement(old.array_value(), subscripts, std::move(element)));
+  const auto set = [&] { return sql::SetArrayElement(old.array_value(), subscripts, element); };
+  SQL_ASSIGN_OR_RETURN(*array, sql::ComputeLong(0, set));
   return {};
 }
 
@@ -152,8 +153,10 @@ SqlStatus Frame::StoreSlice(const Step& step, const sql::Type& type, Value value
   SQL_RETURN_IF_ERROR(instance_.converter.Convert(value.type, type, eval_, &value.datum));
   if (value.datum.is_null()) return {};
   const Datum old = array->is_null() ? Datum::Array(sql::ElementType(type).oid, {}) : *array;
-  SQL_ASSIGN_OR_RETURN(*array,
-                       sql::SetArraySlice(old.array_value(), bounds, value.datum.array_value()));
+  const auto set = [&] {
+    return sql::SetArraySlice(old.array_value(), bounds, value.datum.array_value());
+  };
+  SQL_ASSIGN_OR_RETURN(*array, sql::ComputeLong(0, set));
   return {};
 }
 
@@ -172,8 +175,9 @@ SqlStatus Frame::StoreByKeys(const Step& step, const sql::Type& type, Value valu
   SQL_RETURN_IF_ERROR(instance_.converter.Convert(value.type, part != 0 ? sql::Type{part} : type,
                                                   eval_, &value.datum));
   Datum changed;
-  SQL_RETURN_IF_ERROR(
-      sql::FindType(type)->assign_subscript(*container, keys, value.datum, &changed));
+  SQL_RETURN_IF_ERROR(sql::RunLong(0, [&] {
+    return sql::FindType(type)->assign_subscript(*container, keys, value.datum, &changed);
+  }));
   *container = std::move(changed);
   return {};
 }

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "common/sql/functions_internal.h"
 #include "writer-node/plpgsql/conditions.h"
 #include "writer-node/plpgsql/frame.h"
 
@@ -64,7 +65,9 @@ SqlResult<std::string> Frame::FormatMessage(const Raise& raise) {
       continue;
     }
     SQL_ASSIGN_OR_RETURN(const Value value, Evaluate(**argument++));
-    message += value.datum.is_null() ? "<NULL>" : TextOf(value);
+    SQL_ASSIGN_OR_RETURN(const std::string text, TextOf(value));
+    SQL_RETURN_IF_ERROR(
+        sql::AppendText(value.datum.is_null() ? "<NULL>" : std::string_view(text), &message));
   }
   return message;
 }
@@ -79,7 +82,8 @@ SqlStatus Frame::ApplyRaiseOptions(const Raise& raise, sql::SqlError* error) {
     if (value.datum.is_null()) return {"22004", "RAISE statement option cannot be null"};
     if (!given.insert(name).second)
       return {"42601", "RAISE option already specified: " + UpperCase(name)};
-    error->*std::ranges::find(kErrorFields, name, &ErrorField::option)->member = TextOf(value);
+    const auto member = std::ranges::find(kErrorFields, name, &ErrorField::option)->member;
+    SQL_ASSIGN_OR_RETURN(error->*member, TextOf(value));
     if (name != "errcode") continue;
     condition = error->sqlstate;
     if (IsSqlstate(condition)) continue;
@@ -124,7 +128,9 @@ SqlStatus Frame::Exec(const Assert& check) {
   if (check.message != nullptr) {
     SQL_ASSIGN_OR_RETURN(message, Evaluate(*check.message));
   }
-  return {"P0004", message.datum.is_null() ? "assertion failed" : TextOf(message)};
+  if (message.datum.is_null()) return {"P0004", "assertion failed"};
+  SQL_ASSIGN_OR_RETURN(std::string text, TextOf(message));
+  return {"P0004", std::move(text)};
 }
 
 SqlStatus Frame::Exec(const Execute& execute) {

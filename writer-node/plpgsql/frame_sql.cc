@@ -8,6 +8,7 @@
 
 #include "common/sql/functions_internal.h"
 #include "common/sql/io.h"
+#include "common/sql/long_work.h"
 #include "writer-node/binder/routines.h"
 #include "writer-node/parser/ast_code.h"
 #include "writer-node/parser/parser.h"
@@ -153,8 +154,10 @@ SqlResult<bool> Frame::Holds(const Sql& condition) {
   return value.is_true();
 }
 
-std::string Frame::TextOf(const Value& value) {
-  return sql::ToText(value.type, value.datum, sql::IoOf(eval_));
+SqlResult<std::string> Frame::TextOf(const Value& value) {
+  return sql::ComputeLong(sql::WeightOf(value.datum), [&]() -> SqlResult<std::string> {
+    return sql::ToText(value.type, value.datum, sql::IoOf(eval_));
+  });
 }
 
 SqlStatus Frame::WithQuery(const Sql& sql, const Runner& runner) {
@@ -178,7 +181,7 @@ SqlStatus Frame::WithQuery(const Command& command, const Runner& runner) {
     variables.types.push_back(ActualType(value.type, value.datum));
     values.push_back(std::move(value.datum));
   }
-  running_text_ = TextOf(source);
+  SQL_ASSIGN_OR_RETURN(running_text_, TextOf(source));
   SQL_ASSIGN_OR_RETURN(std::vector<parser::ParsedStatement> statements,
                        parser::Parse(running_text_));
   for (parser::ParsedStatement& parsed : statements) {
@@ -263,9 +266,11 @@ SqlStatus Frame::StrictFailure(const Execute& execute, bool too_many) {
     if (name.empty() || execute.command.sql->text.find(name) == std::string::npos ||
         plan->param_types[i].oid != instance_.types[i].oid)
       continue;
-    list += (list.empty() ? "parameters: " : ", ") + name + " = " +
-            (values_[i].is_null() ? "NULL"
-                                  : sql::QuoteLiteral(TextOf({values_[i], instance_.types[i]})));
+    SQL_ASSIGN_OR_RETURN(const std::string text, TextOf({values_[i], instance_.types[i]}));
+    SQL_RETURN_IF_ERROR(
+        sql::AppendText((list.empty() ? "parameters: " : ", ") + name + " = " +
+                            (values_[i].is_null() ? "NULL" : sql::QuoteLiteral(text)),
+                        &list));
   }
   return std::move(error).WithDetail(std::move(list));
 }

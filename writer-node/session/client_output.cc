@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/sql/long_work.h"
 #include "common/sql/sqlstate.h"
 #include "writer-node/session/client_text.h"
 #include "writer-node/session/errors.h"
@@ -19,22 +20,28 @@ sql::SqlStatus ClientOutput::SendRow(const Portal& portal,
     if (portal.plan != nullptr && portal.plan->command != planner::CommandKind::kSelect) return {};
   }
   pgwire::Encoder& out = connection_.out();
-  out.BeginRow(visible);
-  for (size_t i = 0; i < visible; ++i) {
-    if (row[i].is_null()) {
-      out.NullColumn();
-      continue;
-    }
-    sql::SqlStatus status =
-        AppendClientValue(settings_.client_encoding(), columns[i].type,
-                          pgwire::BindMessage::FormatOf(formats, i), row[i], io, out.BeginColumn());
-    if (!status.ok()) {
-      out.AbortRow();
-      return status;
-    }
-    out.EndColumn();
+  const size_t start = out.size();
+  sql::SqlStatus status =
+      sql::RunLong(sql::WeightOf({row.data(), visible}), [&]() -> sql::SqlStatus {
+        out.TruncateTo(start);
+        out.BeginRow(visible);
+        for (size_t i = 0; i < visible; ++i) {
+          if (row[i].is_null()) {
+            out.NullColumn();
+            continue;
+          }
+          SQL_RETURN_IF_ERROR(AppendClientValue(settings_.client_encoding(), columns[i].type,
+                                                pgwire::BindMessage::FormatOf(formats, i), row[i],
+                                                io, out.BeginColumn()));
+          out.EndColumn();
+        }
+        out.EndRow();
+        return {};
+      });
+  if (!status.ok()) {
+    out.TruncateTo(start);
+    return status;
   }
-  out.EndRow();
   Status flushed = connection_.FlushIfLarge();
   if (flushed.ok()) return {};
   closed_ = true;

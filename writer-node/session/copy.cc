@@ -1,6 +1,7 @@
 // The protocol's side of COPY FROM STDIN and COPY TO STDOUT; rows are the executor's.
 #include "writer-node/executor/copy.h"
 
+#include "common/sql/long_work.h"
 #include "writer-node/binder/bind_copy.h"
 #include "writer-node/catalog/lock_for_change.h"
 #include "writer-node/planner/planner.h"
@@ -79,7 +80,8 @@ class CopyTransfer {
     for (sql::Row row;; ++count) {
       SQL_ASSIGN_OR_RETURN(const bool more, run->Next(&row));
       if (!more) break;
-      SQL_ASSIGN_OR_RETURN(const Bytes line, encoder.EncodeRow(row));
+      const auto encode = [&] { return encoder.EncodeRow(row); };
+      SQL_ASSIGN_OR_RETURN(const Bytes line, sql::ComputeLong(sql::WeightOf(row), encode));
       out.CopyData(line);
       if (!connection_.FlushIfLarge().ok()) return ConnectionLost();
     }

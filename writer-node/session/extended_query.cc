@@ -80,6 +80,7 @@ sql::SqlStatus Session::HandleParse(ByteView body) {
   const parser::Statement* statement = query->statement.get();
   const bool ends = statement != nullptr && statement->kind == parser::StatementKind::kTransaction;
   if (statement != nullptr && !ends) SQL_RETURN_IF_ERROR(block_.CheckUsable());
+  if (statement != nullptr) SQL_RETURN_IF_ERROR(work_.CheckKeptMemory(*statement));
   Prepared prepared;
   prepared.query = query;
   prepared.created = functions_.StatementTimestamp();
@@ -88,6 +89,7 @@ sql::SqlStatus Session::HandleParse(ByteView body) {
     prepared.param_types = ParamTypes(*plan);
     if (planned == &prepared.query) prepared.result_types = ResultTypes(*plan);
   }
+  prepared.charge = ChargeForKeeping(*prepared.query);
   SQL_RETURN_IF_ERROR(prepared_.Add(name, std::move(prepared)));
   connection_.out().ParseComplete();
   return {};
@@ -134,6 +136,7 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
   const parser::Statement* statement = prepared->query->statement.get();
   const bool ends = statement != nullptr && statement->kind == parser::StatementKind::kTransaction;
   if (statement != nullptr && !ends) SQL_RETURN_IF_ERROR(block_.CheckUsable());
+  if (statement != nullptr) SQL_RETURN_IF_ERROR(work_.CheckKeptMemory(*statement));
   Portal portal;
   portal.param_types = prepared->param_types;
   portal.result_types = prepared->result_types;
@@ -152,6 +155,8 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
     columns = described ? described->size() : 0;
   }
   portal.query = prepared->query;
+  prepared->charge = ChargeForKeeping(*prepared->query);  // it may have been planned again
+  if (!message->portal.empty()) portal.charge = ChargeForKeeping(*portal.query);
   const std::vector<sql::Type> no_types;
   SQL_ASSIGN_OR_RETURN(portal.params,
                        BindParameters(plan != nullptr ? plan->param_types : no_types, *message));
@@ -233,6 +238,7 @@ sql::SqlStatus Session::HandleExecute(ByteView body) {
     }
     auto_commit = *next == pgwire::FrontendType::kSync;
   }
+  if (statement != nullptr) SQL_RETURN_IF_ERROR(work_.Admit(*statement));
   audit_.BeginClientStatement(portal);
   Outcome outcome;
   const auto work = [&](Outcome* result) {

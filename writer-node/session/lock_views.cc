@@ -122,7 +122,7 @@ sql::SqlResult<std::vector<sql::ConflictRow>> LockViews::Conflicts() {
   SQL_ASSIGN_OR_RETURN_BASE(const auto records, lock_context_->manager().conflicts().Collect());
   const catalog::SnapshotPtr catalog = lock_context_->services().catalog->Latest();
   const catalog::Oid role = lock_context_->current_role();
-  const catalog::RoleAccess access(*catalog, role);
+  const catalog::RoleAccess access(*catalog, lock_context_->rights());
   std::vector<sql::ConflictRow> rows;
   for (const ConflictRecord& record : records) {
     const catalog::SnapshotPtr database = catalog->ForDatabase(record.database);

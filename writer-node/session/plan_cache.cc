@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <span>
 
+#include "common/base/work_context.h"
 #include "writer-node/binder/binder.h"
 #include "writer-node/parser/ast_code.h"
 #include "writer-node/planner/planner.h"
-#include "writer-node/session/long_text.h"
+#include "writer-node/session/parse_client_text.h"
 
 namespace borealis::session {
 namespace {
@@ -78,6 +79,7 @@ std::function<sql::SqlStatus()> CancelCheckFor(const PlanScope& scope, uint32_t 
 
 constexpr uint32_t kBindStepsPerCheck = 128;
 constexpr uint32_t kPlanStepsPerCheck = 32;
+constexpr size_t kCachedPlanBytesMax = 256u << 20;
 
 }  // namespace
 
@@ -115,6 +117,14 @@ QueryPtr MakeQuery(const SharedText& text, std::shared_ptr<const parser::Stateme
   if (query->statement->kind == parser::StatementKind::kDeclareCursor)
     query->inner->of_cursor = true;
   return query;
+}
+
+MemoryCharge ChargeForKeeping(const Query& query) {
+  constexpr size_t kTreeBytesPerTextByte = 16;
+  const size_t text_bytes = std::string_view(query.text).size();
+  const bool tree_is_charged = text_bytes >= parser::kLongTextBytes;
+  return {work_context.account,
+          query.shared_plan_bytes + (tree_is_charged ? 0 : text_bytes * kTreeBytesPerTextByte)};
 }
 
 QueryPtr* PlannedPart(QueryPtr* query) {
@@ -193,6 +203,8 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
     if (lock) SQL_RETURN_IF_ERROR(lock(plan->locks));
     return plan;
   }
+  const MemoryAccount::Ptr shared = query->is_shared ? MemoryAccount::Open() : nullptr;
+  const AccountScope account(shared != nullptr ? shared.get() : work_context.account);
   binder::BindOptions options = MakeBindOptions(catalog, scope, query->text);
   options.param_types = query->given_types;
   options.variables = query->variables;
@@ -209,6 +221,14 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
   query->planned_scope = scope;
   query->planned_scope.requester = {};  // the query outlives the session
   query->planned_statistics = StatisticsOf(*plan, *catalog);
+  if (shared == nullptr) return plan;
+  if (query->cache != nullptr) {
+    query->cache->SetPlanBytes(
+        query, shared->bytes(),
+        std::min(scope.requester.workspace->memory_limit() / 16, kCachedPlanBytesMax));
+  } else {
+    query->shared_plan_bytes = shared->bytes();
+  }
   return plan;
 }
 
@@ -254,24 +274,42 @@ QueryPtr PlanCache::Find(std::string_view text, const std::vector<uint32_t>& typ
 
 void PlanCache::Add(const QueryPtr& query, const PlanScope& scope) {
   const std::string_view text = query->text;
-  if (query->statement == nullptr || !IsWorthCaching(*query->statement) ||
-      text.size() > kTextBytesMax)
+  if (query->statement == nullptr || query->cache != nullptr ||
+      !IsWorthCaching(*query->statement) || text.size() > kTextBytesMax)
     return;
+  const AccountScope shared;
   const auto [entry, added] =
       entries_.try_emplace(CacheKey(text, query->given_types, scope, &key_));
   if (!added) return;
   recent_.emplace_front(entry->first, query);
   entry->second = recent_.begin();
-  if (recent_.size() > entries_max_) {
-    entries_.erase(recent_.back().first);
-    recent_.pop_back();
+  query->is_shared = true;
+  query->cache = this;
+  plan_bytes_ += query->shared_plan_bytes;
+  if (recent_.size() > entries_max_) Evict(std::prev(recent_.end()));
+}
+
+void PlanCache::Evict(std::list<Entry>::iterator entry) {
+  plan_bytes_ -= entry->second->shared_plan_bytes;
+  entry->second->cache = nullptr;
+  entries_.erase(entry->first);
+  recent_.erase(entry);
+}
+
+// The caller holds a reference to the query, so it outlives its entry.
+void PlanCache::SetPlanBytes(Query* query, size_t bytes, size_t bytes_max) {
+  plan_bytes_ += bytes - std::exchange(query->shared_plan_bytes, bytes);
+  if (bytes > bytes_max / 4) {
+    Evict(
+        std::ranges::find_if(recent_, [query](const Entry& e) { return e.second.get() == query; }));
   }
+  while (plan_bytes_ > bytes_max) Evict(std::prev(recent_.end()));
 }
 
 sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vector<uint32_t>& types,
                                           const PlanScope& scope) {
   if (QueryPtr known = Find(text, types, scope)) return known;
-  SQL_ASSIGN_OR_RETURN(auto statements, ParseWithinBudget(text, scope.requester.workspace));
+  SQL_ASSIGN_OR_RETURN(auto statements, ParseClientText(text));
   if (statements.size() > 1) {
     return sql::SqlStatus("42601", "cannot insert multiple commands into a prepared statement");
   }
@@ -282,8 +320,7 @@ sql::SqlResult<QueryPtr> PlanCache::Parse(std::string_view text, const std::vect
 }
 
 void PlanCache::Clear() {
-  entries_.clear();
-  recent_.clear();
+  while (!recent_.empty()) Evict(recent_.begin());
 }
 
 }  // namespace borealis::session

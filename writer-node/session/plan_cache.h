@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/base/bytes.h"
+#include "common/base/memory_account.h"
 #include "common/sql/error.h"
 #include "common/sql/session_context.h"
 #include "writer-node/binder/binder.h"
@@ -59,6 +60,7 @@ binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const P
                                     std::string_view text);
 
 struct NormalizedQuery;
+class PlanCache;
 
 struct Query {
   SharedText text;                                     // what was given to Parse, for positions
@@ -79,6 +81,11 @@ struct Query {
     std::vector<pgwire::Format> described_formats = {};
   } memo;
 
+  // The plan of a query that sessions share, or have shared, is charged to none of them.
+  bool is_shared = false;
+  size_t shared_plan_bytes = 0;
+  PlanCache* cache = nullptr;  // while it is in one
+
   // Those of the function that runs the query, while it does. Null for a client's query.
   binder::Variables* variables = nullptr;
   std::shared_ptr<Query> inner;  // the planned part of DECLARE, EXPLAIN and CREATE TABLE AS
@@ -90,6 +97,9 @@ using QueryPtr = std::shared_ptr<Query>;
 
 QueryPtr MakeQuery(const SharedText& text, std::shared_ptr<const parser::Statement> statement,
                    const std::vector<uint32_t>& given_types = {});
+// Charges the connection for those parts of a query that it was not charged for when they were
+// made.
+MemoryCharge ChargeForKeeping(const Query& query);
 // Returns the query itself or its inner one, whichever is planned; null if neither is.
 QueryPtr* PlannedPart(QueryPtr* query);
 
@@ -130,6 +140,9 @@ class PlanCache {
   static constexpr size_t kTextBytesMax = size_t{16} << 10;
 
   explicit PlanCache(size_t entries_max) : entries_max_(entries_max) {}
+  ~PlanCache() { Clear(); }
+  PlanCache(const PlanCache&) = delete;
+  PlanCache& operator=(const PlanCache&) = delete;
   // Returns null if the text is not known.
   QueryPtr Find(std::string_view text, const std::vector<uint32_t>& types, const PlanScope& scope);
   // Keeps a query whose text is that one statement, if it is short enough, and either is planned or
@@ -138,6 +151,9 @@ class PlanCache {
   // A Query of one statement (42601 for several), parsed now or before.
   sql::SqlResult<QueryPtr> Parse(std::string_view text, const std::vector<uint32_t>& types,
                                  const PlanScope& scope);
+  // Sets the size of the plan of a query in this cache. Drops queries until all plans fit in
+  // `bytes_max`, this one first if it alone takes a quarter of that.
+  void SetPlanBytes(Query* query, size_t bytes, size_t bytes_max);
   size_t size() const { return entries_.size(); }
   uint64_t hits() const { return hits_; }
   uint64_t misses() const { return misses_; }
@@ -145,7 +161,11 @@ class PlanCache {
 
  private:
   using Entry = std::pair<std::string, QueryPtr>;
+
+  void Evict(std::list<Entry>::iterator entry);
+
   const size_t entries_max_;
+  size_t plan_bytes_ = 0;    // of all entries
   std::list<Entry> recent_;  // most recently used first
   std::unordered_map<std::string, std::list<Entry>::iterator> entries_;
   std::string key_;  // a buffer for looking entries up

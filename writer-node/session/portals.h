@@ -33,6 +33,7 @@ struct Portal {
   Portal Inner() const;
 
   QueryPtr query;
+  MemoryCharge charge;  // for `query`, which it may keep after its prepared statement has gone
   std::vector<uint32_t> param_types;                  // of its prepared statement
   std::vector<sql::Datum> params;                     // of these types
   std::vector<pgwire::Format> formats;                // none, one, or one a column

@@ -19,6 +19,7 @@ namespace borealis::session {
 // A prepared statement: of Parse, or of PREPARE.
 struct Prepared {
   QueryPtr query;
+  MemoryCharge charge;  // for `query`
   bool from_sql = false;
   std::string_view own_text;  // PREPARE's part of the query's text, if that has several statements
   int64_t created = 0;        // a timestamptz

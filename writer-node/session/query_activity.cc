@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdlib>
 
+#include "common/base/work_context.h"
 #include "common/env/crash.h"
 #include "writer-node/session/audit/log_text.h"
 #include "writer-node/session/cluster_view.h"
@@ -24,6 +25,7 @@ void QueryActivity::NoteQuery(std::string_view text) {
 
 void QueryActivity::CountStatement(Query& query, std::string_view literal_text, catalog::Oid role,
                                    const Outcome& outcome) {
+  const AccountScope shared;
   if (query.normalized == nullptr) {
     std::string_view text = literal_text.empty() ? query.own_text : literal_text;
     if (text.empty()) text = query.text;

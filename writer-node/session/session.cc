@@ -58,14 +58,16 @@ Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, i
           typeid(Portals), std::make_unique<Portals>([this] { return Spilling(); })))),
       statement_(services_.loop, &block_, [this] { return TerminationReason(); }),
       session_started_(statement_.state_changed()) {
-  connection_.set_memory_check([workspace = services_.txns->workspace()](size_t bytes) {
-    return workspace->CheckAllocation(bytes);
+  connection_.set_memory_check([this](size_t bytes) {
+    RETURN_IF_ERROR(services_.txns->workspace()->CheckAllocation(bytes));
+    return work_.CheckMemory(bytes);
   });
   virtual_tables_.session = &functions_;
   // First: deferred triggers fire before deferred constraints are checked.
   code_ = static_cast<CodeSession*>(
       block_.AddHooks(typeid(CodeSession), std::make_unique<CodeSession>(this)));
   block_.AddHooks(typeid(CommitHooks), std::make_unique<CommitHooks>(this));
+  virtual_tables_.is_confined = [this] { return rights().confined; };
   virtual_tables_.prepared = [this] { return prepared_.Rows(); };
   virtual_tables_.cursors = [this] { return portals_.Rows(); };
   virtual_tables_.settings = [this] { return settings_.Describe(); };
@@ -90,9 +92,11 @@ void Session::Run() {
 
 void Session::Serve() {
   settings_.set_superuser_check([this] { return role_.IsSuperuser(); });
+  work_.Begin(client_);
   while (!output_.closed()) {
     env::CurrentCrashNote()->SetIdle();
     if (!BeforeRead()) return;
+    work_.NoteIdle();
     waiting_ = true;
     Result<pgwire::Message> message = connection_.ReadMessage();
     waiting_ = false;

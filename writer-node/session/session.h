@@ -14,6 +14,7 @@
 #include "writer-node/pgwire/connection.h"
 #include "writer-node/session/audit/audit_log.h"
 #include "writer-node/session/audit/lock_wait_log.h"
+#include "writer-node/session/resources/connection_work.h"
 #include "writer-node/session/session_functions.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/session_parts.h"
@@ -200,6 +201,8 @@ class Session final : private StatementRunner {
   PreparedStatements prepared_;
   CurrentRole role_{this, &client_, &settings_};
   RunningStatement statement_;
+  ConnectionWork work_{&manager_->resources(), services_.txns->workspace(), &settings_,
+                       &statement_};
   QueryActivity activity_{manager_, &client_, &settings_, &statement_};
   SequenceValues sequences_{this, &services_, &client_, &block_, &statement_};
   const SessionParts parts_{*this,      connection_, client_,   output_,   settings_,
@@ -207,7 +210,7 @@ class Session final : private StatementRunner {
                             statement_, activity_,   sequences_};
   AuditLog audit_{&parts_};
   LockWaitLog lock_waits_{&parts_};
-  SessionFunctions functions_{parts_, manager_};
+  SessionFunctions functions_{parts_, manager_, &work_};
   CodeSession* code_ = nullptr;                // owned by block_
   ReplicationSession* replication_ = nullptr;  // owned by block_; null until it is needed
   Notifications* notifications_ = nullptr;     // owned by block_; null until it is needed

@@ -13,7 +13,8 @@
 
 namespace borealis::session {
 
-SessionFunctions::SessionFunctions(const SessionParts& session, SessionManager* manager)
+SessionFunctions::SessionFunctions(const SessionParts& session, SessionManager* manager,
+                                   WorkOwner* work)
     : LockViews(&session.runner),
       MeasuredSizes(&session.runner),
       session_(session),
@@ -21,6 +22,7 @@ SessionFunctions::SessionFunctions(const SessionParts& session, SessionManager* 
       services_(manager->services()),
       settings_(session.settings),
       block_(session.block),
+      work_(*work),
       lookup_(this, [this] { return session_.runner.LookupCatalog(); }) {}
 
 std::vector<std::string> SessionFunctions::SearchPath(bool with_implicit) {
@@ -38,6 +40,10 @@ std::vector<std::string> SessionFunctions::SearchPath(bool with_implicit) {
 }
 
 void SessionFunctions::Notify(sql::NoticeLevel level, const sql::SqlError& notice) {
+  if (WorkWatch* const watch = work_context.watch) {
+    watch->BeforeEffect();
+    return RunShared([&] { Notify(level, notice); });
+  }
   env::HoldLoopLock();
   const std::string& least = settings_.Text(SettingId::kClientMinMessages);
   pgwire::Severity severity = pgwire::Severity::kInfo;  // always sent
@@ -65,11 +71,16 @@ void SessionFunctions::Notify(sql::NoticeLevel level, const sql::SqlError& notic
 
 // Long computations call this. Timers and cancel requests run only if they let the loop turn.
 sql::SqlStatus SessionFunctions::CheckCancel() {
+  const UnwatchedScope unwatched;
   executor::GiveWay();
-  if (const Status room = services_.txns->workspace()->CheckMemory(0); !room.ok()) {
-    return sql::SqlStatus(sql::sqlstate::kOutOfMemory, "out of memory").WithDetail(room.message());
-  }
-  return session_.statement.CancelStatus();
+  const Status status = work_.Check(0);
+  if (status.code() == Code::kResourceExhausted)
+    return sql::SqlStatus(sql::sqlstate::kOutOfMemory, "out of memory")
+        .WithDetail(status.message());
+  if (status.ok()) return {};
+  SqlStatus why;
+  RunShared([&] { why = session_.statement.CancelStatus(); });
+  return why;
 }
 
 sql::HistoryAccess* SessionFunctions::History() {
@@ -78,6 +89,7 @@ sql::HistoryAccess* SessionFunctions::History() {
 }
 
 sql::RoutineRunner* SessionFunctions::Routines() {
+  NoteSharedData();  // the interpreter cannot be unwound
   return &session_.runner.code().runtime();
 }
 

@@ -11,6 +11,7 @@
 #include "common/sql/session_context.h"
 #include "writer-node/session/lock_views.h"
 #include "writer-node/session/measured_sizes.h"
+#include "writer-node/session/resources/shared_lookup.h"
 #include "writer-node/session/session_parts.h"
 #include "writer-node/sql_printer/snapshot_lookup.h"
 
@@ -21,7 +22,7 @@ namespace borealis::session {
 // own, unchanging state takes it first. Each section names the file that implements it.
 class SessionFunctions final : public sql::SessionContext, public LockViews, public MeasuredSizes {
  public:
-  SessionFunctions(const SessionParts& session, SessionManager* manager);
+  SessionFunctions(const SessionParts& session, SessionManager* manager, WorkOwner* work);
 
   // Returns the generator that setseed() has started, or null; for a session that moves.
   std::unique_ptr<env::SeededRandom>& seeded_random() { return seeded_random_; }
@@ -41,7 +42,7 @@ class SessionFunctions final : public sql::SessionContext, public LockViews, pub
   std::string ClientEncoding() override { return settings_.Text(SettingId::kClientEncoding); }
   bool TransactionReadOnly() override { return block_.read_only(); }
   uint64_t UnseededRandomBits() override { return services_.random->U64(); }
-  sql::CatalogLookup* Catalog() override { return &lookup_; }
+  sql::CatalogLookup* Catalog() override { return &shared_lookup_; }
 
   sql::SqlResult<int64_t> NextVal(uint32_t oid) override { return sequences().NextVal(oid); }
   sql::SqlResult<int64_t> CurrVal(uint32_t oid) override { return sequences().CurrVal(oid); }
@@ -108,7 +109,9 @@ class SessionFunctions final : public sql::SessionContext, public LockViews, pub
   const Services& services_;
   const Settings& settings_;
   TransactionBlock& block_;
+  WorkOwner& work_;
   binder::SnapshotLookup lookup_;
+  SharedLookup shared_lookup_{&lookup_};
   std::unique_ptr<env::SeededRandom> seeded_random_;
 };
 

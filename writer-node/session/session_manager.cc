@@ -7,6 +7,7 @@
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/conflict_log.h"
 #include "writer-node/session/notification_hub.h"
+#include "writer-node/session/resources/shared_resources.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -56,6 +57,8 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
       registry_(metrics),
       placement_(services.session_loops.empty() ? std::vector{services.loop}
                                                 : services.session_loops),
+      resources_(
+          std::make_unique<SharedResources>(std::max<size_t>(services.session_loops.size(), 1))),
       fibers_(*services.loop),
       conflicts_(std::make_unique<ConflictLog>(this)) {
   sessions_gauge_ = metrics.AddCallback("borealis_session_sessions", "Sessions that are logged in.",

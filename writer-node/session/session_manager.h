@@ -39,6 +39,7 @@ class ClusterView;
 class ConflictLog;
 class NotificationHub;
 class Session;
+class SharedResources;
 
 struct SessionOptions {
   std::string writer_name;
@@ -140,6 +141,7 @@ class SessionManager {
   obs::Histogram& recent_commits() { return *recent_commits_; }
   ClusterView& cluster() { return *cluster_; }
   ClientCensus& census() { return *census_; }
+  SharedResources& resources() { return *resources_; }
   LoginThrottle& throttle() { return throttle_; }
   ConflictLog& conflicts() { return *conflicts_; }
   NotificationHub& notifications() { return *notifications_; }
@@ -179,6 +181,7 @@ class SessionManager {
   std::shared_ptr<const ServerDefaults> defaults_;
   std::unique_ptr<obs::Histogram> recent_commits_ = std::make_unique<obs::Histogram>();
   LoopPlacement placement_;
+  const std::unique_ptr<SharedResources> resources_;
   env::FiberGroup fibers_;
   const std::unique_ptr<ConflictLog> conflicts_;
 };

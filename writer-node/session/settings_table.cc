@@ -95,6 +95,12 @@ SettingDefinition Threshold(std::string_view name, std::string_view value) {
   return definition;
 }
 
+// A limit on what several connections use together on one writer.
+SettingDefinition TenantLimit(SettingId id, std::string_view name, std::string_view description,
+                              SettingUnit unit = SettingUnit::kKilobytes) {
+  return ForSuperusers(Number(id, name, "-1", -1, kIntMax, description, unit));
+}
+
 void AddOwn(std::vector<SettingDefinition>* all) {
   const std::vector<std::string_view> isolations = {"serializable", "repeatable read",
                                                     "read committed", "read uncommitted"};
@@ -121,6 +127,22 @@ void AddOwn(std::vector<SettingDefinition>* all) {
            Number(kTempFileLimit, "temp_file_limit", "-1", -1, kIntMax,
                   "Limits the total size of the temporary files of a statement; -1 means no limit.",
                   SettingUnit::kKilobytes)),
+       TenantLimit(
+           kRoleMemoryLimit, "borealis.role_memory_limit",
+           "Limits the memory of the role's connections on each writer; -1 means no limit."),
+       TenantLimit(kRoleTempFileLimit, "borealis.role_temp_file_limit",
+                   "Limits the role's temporary files on each writer; -1 means no limit."),
+       TenantLimit(kRoleStatementLimit, "borealis.role_statement_limit",
+                   "Limits the role's running statements on each writer; -1 means no limit.",
+                   SettingUnit::kNone),
+       TenantLimit(
+           kDatabaseMemoryLimit, "borealis.database_memory_limit",
+           "Limits the memory of the database's connections on each writer; -1 means no limit."),
+       TenantLimit(kDatabaseTempFileLimit, "borealis.database_temp_file_limit",
+                   "Limits the database's temporary files on each writer; -1 means no limit."),
+       TenantLimit(kDatabaseStatementLimit, "borealis.database_statement_limit",
+                   "Limits the database's running statements on each writer; -1 means no limit.",
+                   SettingUnit::kNone),
        Text(kAsOf, "borealis.as_of", "", "A time or a version at which transactions read."),
        Internal(Text(kWriter, "borealis.writer", "", "The name of this writer.")),
        Reported(Text(kApplicationName, "application_name", "",

@@ -1,7 +1,7 @@
 // The simple protocol: a string of statements. Several of them are one transaction unless they say
 // otherwise, as in PostgreSQL: the first error ends the string and takes back what it did.
 #include "writer-node/session/client_text.h"
-#include "writer-node/session/long_text.h"
+#include "writer-node/session/parse_client_text.h"
 #include "writer-node/session/pooling/pooled_session.h"
 #include "writer-node/session/replication/replication_session.h"
 #include "writer-node/session/session.h"
@@ -34,7 +34,7 @@ void Session::SimpleQuery(std::string_view borrowed) {
     RunSimpleStatement(&cached, /*last=*/true);
     return;
   }
-  auto statements = ParseWithinBudget(text, services_.txns->workspace());
+  auto statements = ParseClientText(text);
   if (!statements.ok()) return FailStatement(statements.status());
   if (statements->empty()) return connection_.out().EmptyQueryResponse();
   several_statements_ = statements->size() > 1;
@@ -89,7 +89,8 @@ bool Session::RunSimpleStatement(Portal* portal, bool last) {
   audit_.BeginClientStatement(*portal);
   BeginStatement();
   Outcome outcome;
-  SqlStatus status = RunInTransaction(std::cref(work), auto_commit, &outcome);
+  SqlStatus status = work_.Admit(*portal->query->statement);
+  if (status.ok()) status = RunInTransaction(std::cref(work), auto_commit, &outcome);
   // The last statement is answered only once its transaction is decided.
   if (status.ok() && last && block_.state() == TransactionBlock::State::kImplicit) {
     portals_.StopRuns();

@@ -31,6 +31,7 @@ void Session::BeginStatement() {
 }
 
 void Session::EndStatement() {
+  work_.EndStatement();
   lock_waits_.EndStatement();
   sequences_.EndStatement();
   block_.EndStatement();

@@ -11,9 +11,14 @@
 namespace borealis::spill {
 namespace {
 
-constexpr std::string_view kOverQuota = "temporary file size exceeds temp_file_limit";
+constexpr std::string_view kOverQuota = "temporary file size exceeds ";
 
 }  // namespace
+
+Status OverQuota(std::string_view setting, uint64_t limit_bytes) {
+  return ResourceExhausted(std::string(kOverQuota).append(setting) + " (" +
+                           std::to_string(limit_bytes >> 10) + "kB)");
+}
 
 bool IsOverQuota(const Status& status) {
   return status.code() == Code::kResourceExhausted && status.message().starts_with(kOverQuota);
@@ -28,6 +33,7 @@ TempFile::~TempFile() {
 void TempFile::Resize(uint64_t size) {
   workspace().file_bytes_ += size - size_;
   if (space_.quota != nullptr) space_.quota->used += size - size_;
+  if (tenant_quota_ != nullptr) tenant_quota_->Add(static_cast<int64_t>(size - size_));
   size_ = size;
 }
 
@@ -35,9 +41,10 @@ Status TempFile::Write(uint64_t offset, ByteView data) {
   const uint64_t size = std::max<uint64_t>(size_, offset + data.size());
   if (const DiskQuota* quota = space_.quota.get();
       quota != nullptr && quota->used + (size - size_) > quota->limit) {
-    return ResourceExhausted(std::string(kOverQuota) + " (" + std::to_string(quota->limit >> 10) +
-                             "kB)");
+    return OverQuota("temp_file_limit", quota->limit);
   }
+  if (size_ == 0 && work_context.owner != nullptr) tenant_quota_ = work_context.owner->file_quota();
+  if (tenant_quota_ != nullptr && size > size_) RETURN_IF_ERROR(tenant_quota_->Check(size - size_));
   if (file_ == nullptr) {
     // Creating a file may wait for the file system's journal.
     Result<std::unique_ptr<env::File>> created = Internal("not run");

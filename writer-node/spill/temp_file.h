@@ -3,9 +3,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <string_view>
 
 #include "common/base/bytes.h"
 #include "common/base/status.h"
+#include "common/base/work_context.h"
 #include "writer-node/spill/workspace.h"
 
 namespace borealis::spill {
@@ -22,10 +24,13 @@ struct Space {
   std::shared_ptr<DiskQuota> quota = {};
 };
 
-// Returns whether a write failed on its DiskQuota. Like a full disk, that is kResourceExhausted.
+// Returns the error of a write beyond the limit that `setting` sets.
+Status OverQuota(std::string_view setting, uint64_t limit_bytes);
+// Returns whether a write failed on a quota. Like a full disk, that is kResourceExhausted.
 bool IsOverQuota(const Status& status);
 
-// Created by the first write, and deleted with the object. Loop thread only.
+// Created by the first write, and deleted with the object. It also counts toward the FileQuota of
+// the connection that first writes it. Loop thread only.
 class TempFile {
  public:
   explicit TempFile(Space space);
@@ -47,6 +52,7 @@ class TempFile {
   void Resize(uint64_t size);
 
   const Space space_;
+  std::shared_ptr<FileQuota> tenant_quota_;  // may be null; changes only while the size is 0
   std::unique_ptr<env::File> file_;
   uint64_t size_ = 0;
 };

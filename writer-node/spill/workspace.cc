@@ -33,9 +33,14 @@ void Workspace::RunBlocking(const std::function<void()>& work) {
   if (io_ == nullptr || !env::InFiber() || !env::RunInPool(*io_, [&work] { work(); }).ok()) work();
 }
 
-Status Workspace::CheckMemory(size_t held) {
+size_t Workspace::ThresholdFor(size_t held, size_t unallocated) const {
   const size_t sixteenth = memory_limit() / 16;
-  return CheckBelow(sixteenth * (held > sixteenth ? 12 : 14));
+  const size_t threshold = sixteenth * (held > sixteenth ? 12 : held > sixteenth / 16 ? 13 : 14);
+  return threshold - std::min(threshold, unallocated);
+}
+
+Status Workspace::CheckMemory(size_t held, size_t unallocated) {
+  return CheckBelow(ThresholdFor(held, unallocated));
 }
 
 Status Workspace::CheckAllocation(size_t bytes) {

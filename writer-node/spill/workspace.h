@@ -56,8 +56,13 @@ class Workspace {
   bool IsTight() const { return memory_used() > options_.memory_limit / 2 + cache_bytes(); }
 
   // Returns kResourceExhausted if a statement that holds `held` bytes must end so that the process
-  // stays within its limit. Those that hold much end first.
-  Status CheckMemory(size_t held);
+  // stays within its limit. Those that hold much end first. `unallocated` is the part of `held`
+  // that it is about to allocate.
+  Status CheckMemory(size_t held, size_t unallocated = 0);
+  // Returns whether CheckMemory() would succeed without having to free anything. Any thread.
+  bool HasRoom(size_t held, size_t unallocated) const {
+    return memory_used() <= ThresholdFor(held, unallocated);
+  }
   // Returns kResourceExhausted if there is no room for so many more bytes.
   Status CheckAllocation(size_t bytes);
 
@@ -73,6 +78,7 @@ class Workspace {
   static constexpr size_t kNeverSpilledBytes = 512u << 10;
 
   size_t cache_bytes() const { return options_.cache_bytes ? options_.cache_bytes() : 0; }
+  size_t ThresholdFor(size_t held, size_t unallocated) const;
   Status CheckBelow(size_t threshold);
   Result<std::unique_ptr<env::File>> CreateFile();  // any thread
 

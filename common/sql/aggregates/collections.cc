@@ -2,6 +2,7 @@
 #include "common/sql/aggregates/table.h"
 #include "common/sql/functions_internal.h"
 #include "common/sql/json/json_value.h"
+#include "common/sql/long_work.h"
 
 namespace borealis::sql {
 namespace {
@@ -12,15 +13,21 @@ class StringAggState final : public AggregateState {
     if (args[0].is_null()) return {};
     const std::string_view delimiter = args[1].is_null() ? "" : args[1].string_value();
     if (!skipped_) skipped_ = delimiter.size();
-    SQL_RETURN_IF_ERROR(AppendText(delimiter, &text_));
-    return AppendText(args[0].string_value(), &text_);
+    const size_t start = text_.size();
+    return RunLong(0, [&]() -> SqlStatus {
+      text_.resize(start);
+      SQL_RETURN_IF_ERROR(AppendText(delimiter, &text_));
+      return AppendText(args[0].string_value(), &text_);
+    });
   }
   SqlStatus Merge(const AggregateState& later) override {
     if (!skipped_) skipped_ = SameState(this, later).skipped_;
     return AppendText(SameState(this, later).text_, &text_);
   }
   SqlResult<Datum> Finish() override {
-    return skipped_ ? Datum::String(std::string_view(text_).substr(*skipped_)) : Datum();
+    return ComputeLong(text_.size(), [&]() -> SqlResult<Datum> {
+      return skipped_ ? Datum::String(std::string_view(text_).substr(*skipped_)) : Datum();
+    });
   }
   size_t memory_bytes() const override { return 64 + text_.capacity(); }
 
@@ -34,6 +41,7 @@ class ArrayAggState final : public AggregateState {
  public:
   ArrayAggState(const AggregateSetup& setup, bool stacks)
       : element_(stacks ? ElementType(setup.args[0]).oid : setup.args[0].oid), stacks_(stacks) {}
+  ~ArrayAggState() override { DisposeIfLarge(&values_); }
 
   SqlStatus Add(const Datum* args) override {
     if (stacks_) SQL_RETURN_IF_ERROR(CheckShape(args[0]));
@@ -46,6 +54,12 @@ class ArrayAggState final : public AggregateState {
     return {};
   }
   SqlResult<Datum> Finish() override {
+    return ComputeLong(0, [&] { return MakeArray(); });
+  }
+  size_t memory_bytes() const override { return 64 + bytes_; }
+
+ private:
+  SqlResult<Datum> MakeArray() const {
     if (values_.empty()) return Datum();
     if (!stacks_) return Datum::Array(element_, values_);
     std::vector<ArrayDimension> dimensions = values_[0].array_value().dimensions();
@@ -57,9 +71,7 @@ class ArrayAggState final : public AggregateState {
     }
     return Datum::Array(element_, std::move(elements), std::move(dimensions));
   }
-  size_t memory_bytes() const override { return 64 + bytes_; }
 
- private:
   SqlStatus CheckShape(const Datum& value) const {
     if (value.is_null()) return {"22004", "cannot accumulate null arrays"};
     const ArrayValue& array = value.array_value();
@@ -94,34 +106,47 @@ class JsonAggState final : public AggregateState {
     std::string key;
     if (object_) {
       if (args[0].is_null()) return {"22023", "field name must not be null"};
-      SQL_ASSIGN_OR_RETURN(key, ToJsonKey(types_[0], args[0], io_));
+      const auto convert = [&] { return ToJsonKey(types_[0], args[0], io_); };
+      SQL_ASSIGN_OR_RETURN(key, ComputeLong(WeightOf(args[0]), convert));
     }
     if (binary_) {
-      SQL_ASSIGN_OR_RETURN(const Bytes bytes, ToJsonb(types_.back(), value, io_));
+      const auto convert = [&] { return ToJsonb(types_.back(), value, io_); };
+      SQL_ASSIGN_OR_RETURN(const Bytes bytes, ComputeLong(WeightOf(value), convert));
+      SQL_RETURN_IF_ERROR(CheckGrowth(key.size() + bytes.size()));
       if (object_) jsonb_.Append(key);
       jsonb_.Append(bytes);
       return {};
     }
-    if (!first) text_ += ", ";
-    if (object_) {
-      AppendJsonString(key, &text_);
-      text_ += " : ";
-    } else if (!first &&
-               (value.kind() == DatumKind::kArray || value.kind() == DatumKind::kRecord)) {
-      text_ += "\n ";
-    }
-    return AppendAsJson(types_.back(), value, io_, &text_);
+    const size_t start = text_.size();
+    return RunLong(key.size() + WeightOf(value), [&] {
+      text_.resize(start);
+      if (!first) text_ += ", ";
+      if (object_) {
+        AppendJsonString(key, &text_);
+        text_ += " : ";
+      } else if (!first && value.kind() >= DatumKind::kArray) {
+        text_ += "\n ";
+      }
+      return AppendAsJson(types_.back(), value, io_, &text_);
+    });
   }
 
   SqlResult<Datum> Finish() override {
     if (empty_) return Datum();
-    if (!binary_) return MakeJsonDatum(object_ ? "{ " + text_ + " }" : "[" + text_ + "]");
-    SQL_ASSIGN_OR_RETURN(const Bytes bytes, jsonb_.Finish());
-    return Datum::String(bytes);
+    return ComputeLong(memory_bytes(), [&]() -> SqlResult<Datum> {
+      if (!binary_) return MakeJsonDatum(object_ ? "{ " + text_ + " }" : "[" + text_ + "]");
+      SQL_ASSIGN_OR_RETURN(const Bytes bytes, jsonb_.Finish());
+      return Datum::String(bytes);
+    });
   }
   size_t memory_bytes() const override { return 256 + text_.capacity() + jsonb_.memory_bytes(); }
 
  private:
+  // The builder's buffer may double.
+  SqlStatus CheckGrowth(size_t bytes) const {
+    return bytes < kLongWeight ? SqlStatus() : CheckRoomFor(2 * (jsonb_.memory_bytes() + bytes));
+  }
+
   const std::vector<Type> types_;
   const IoContext io_;
   const bool binary_, object_;

@@ -3,6 +3,7 @@
 
 #include "common/sql/aggregates/table.h"
 #include "common/sql/io.h"
+#include "common/sql/long_work.h"
 
 namespace borealis::sql {
 namespace {
@@ -24,6 +25,12 @@ class PercentileState final : public AggregateState {
     return {};
   }
   SqlResult<Datum> Finish() override {
+    return ComputeLong(WeightOf(fractions_), [&] { return Percentiles(); });
+  }
+  size_t memory_bytes() const override { return 64 + bytes_; }
+
+ private:
+  SqlResult<Datum> Percentiles() const {
     if (fractions_.kind() != DatumKind::kArray) return Percentile(fractions_);
     if (values_.empty()) return Datum();
     const ArrayValue& fractions = fractions_.array_value();
@@ -35,9 +42,7 @@ class PercentileState final : public AggregateState {
     }
     return Datum::Array(type_, std::move(results), fractions.dimensions());
   }
-  size_t memory_bytes() const override { return 64 + bytes_; }
 
- private:
   SqlResult<Datum> Percentile(const Datum& argument) const {
     if (argument.is_null()) return Datum();
     const double fraction = argument.double_value();

@@ -8,14 +8,14 @@
 #include <cstdlib>
 #include <memory>
 
+#include "common/base/work_context.h"
 #include "common/sql/functions_internal.h"
 #include "common/sql/text/ascii.h"
 
 namespace borealis::sql {
 namespace {
 
-// A password hash cannot be interrupted and holds up the writer's other connections, so its cost is
-// bounded: bcrypt takes about a second at 14.
+// A password hash cannot be interrupted, so its cost is bounded: bcrypt takes about a second at 14.
 constexpr int kBcryptCostMax = 14;
 
 SqlStatus CryptoError(const std::string& message) {
@@ -64,6 +64,7 @@ SqlStatus HashPassword(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   }
   // The library knows further methods, whose cost the salt could set at will.
   const bool known = bcrypt || salt.starts_with("$1$") || !salt.starts_with('$');
+  SpendWork(WorkWatch::kLoopCostMax + 1);  // moves it to a side thread
   const auto state = std::make_unique<crypt_data>();
   const char* hash = known ? crypt_rn(password.substr(0, bcrypt ? 72 : std::string::npos).c_str(),
                                       salt.c_str(), state.get(), sizeof(crypt_data))

@@ -7,6 +7,7 @@
 
 #include "common/sql/collation.h"
 #include "common/sql/functions_internal.h"
+#include "common/sql/long_work.h"
 #include "common/sql/text/unicode.h"
 
 namespace borealis::sql {
@@ -63,6 +64,7 @@ class ValueList {
   class Rows : public TableFunctionRows {
    public:
     explicit Rows(std::vector<Datum> values) : values_(std::move(values)) {}
+    ~Rows() override { DisposeIfLarge(&values_); }
     SqlResult<bool> Next(Row* row) override {
       if (next_ == values_.size()) return false;
       row->assign(1, values_[next_++]);

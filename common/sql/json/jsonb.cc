@@ -4,6 +4,8 @@
 #include <numeric>
 #include <unordered_set>
 
+#include "common/base/work_context.h"
+
 namespace borealis::sql {
 namespace {
 
@@ -11,6 +13,7 @@ constexpr size_t kContainerHeaderBytes = 3;  // the tag and the depth
 
 // Members are stored shorter keys first, the order in which PostgreSQL shows them.
 bool MemberKeyLess(std::string_view a, std::string_view b) {
+  SpendWork(8);
   return a.size() != b.size() ? a.size() < b.size() : a < b;
 }
 
@@ -116,6 +119,7 @@ bool ArrayContains(Jsonb a, Jsonb b) {
 }
 
 bool ContainsNested(Jsonb a, Jsonb b) {
+  SpendWork(32 + (a.is_scalar() ? a.bytes().size() / 16 : 0));
   if (a.kind() != b.kind()) return false;
   if (a.is_scalar()) return CompareNested(a, b) == 0;
   if (a.is_array()) return ArrayContains(a, b);

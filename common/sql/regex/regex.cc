@@ -1,11 +1,13 @@
 #include "common/sql/regex/regex.h"
 
 #include <algorithm>
+#include <exception>
 #include <map>
 #include <optional>
 #include <set>
 #include <tuple>
 
+#include "common/base/work_context.h"
 #include "common/sql/regex/automaton.h"
 #include "common/sql/work_meter.h"
 
@@ -296,7 +298,9 @@ Searcher& Searcher::operator=(Searcher&&) noexcept = default;
 
 Searcher::~Searcher() {
   constexpr size_t kIdleEnginesMax = 32;
-  if (engine_ == nullptr || !engine_->reusable()) return;
+  // An interrupted search may have left a transition half made.
+  if (engine_ == nullptr || !engine_->reusable() || std::uncaught_exceptions() > 0) return;
+  const UnwatchedScope unwatched;
   engine_->Reset({}, nullptr);
   std::vector<std::unique_ptr<Engine>>& idle = IdleEngines();
   if (idle.size() == kIdleEnginesMax) idle.erase(idle.begin());

@@ -93,7 +93,10 @@ class Granter {
 
 std::pair<Oid, uint32_t> Granter::ChooseGrantor(const Target& target, uint32_t privileges) const {
   const catalog::RoleAccess& access = change_.access();
-  if (target.shared || access.HasPrivilegesOf(target.owner)) return {target.owner, privileges};
+  if (access.HasPrivilegesOf(target.owner)) return {target.owner, privileges};
+  // TRIGGER is more than an open database shares: it lets a role attach others' functions.
+  const uint32_t withheld = request_.grant ? uint32_t{catalog::kTriggerPrivilege} : 0;
+  if (target.shared) return {target.owner, privileges & ~withheld};
   std::pair<Oid, uint32_t> best{access.role(), 0};
   for (const Oid role : catalog::RolesOf(*change_.snapshot(), access.role(), /*inherited=*/true)) {
     uint32_t options = 0;

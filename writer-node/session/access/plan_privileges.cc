@@ -4,6 +4,7 @@
 
 #include "common/sql/sqlstate.h"
 #include "writer-node/catalog/past.h"
+#include "writer-node/catalog/planted_hole.h"
 #include "writer-node/catalog/privileges.h"
 
 namespace borealis::session {
@@ -82,6 +83,7 @@ class PrivilegeCheck {
       return NotOfToday("view", table.name);
     const catalog::TablePtr today = snapshot_.present()->catalog->FindTable(table.id);
     if (today == nullptr) {
+      if (catalog::HoleIs(catalog::Hole::kDroppedTableReadable)) return {};
       if (access_.superuser() || (access_.unrestricted() && !table.row_security)) return {};
       SQL_ASSIGN_OR_RETURN_BASE(const catalog::Oid owner,
                                 catalog::LastOwnerOf(txns_, snapshot_, table));
@@ -124,6 +126,30 @@ SqlStatus RefusePastInPolicy(const planner::Plan& plan) {
       .WithHint("Read the table with the function borealis.as_of().");
 }
 
+// The owner of SECURITY DEFINER code has agreed to show what its names mean today, but the caller
+// chooses the time. Then they may have meant another table, or a table with more columns.
+SqlStatus RefuseOutdatedInDefiner(const planner::Plan& plan,
+                                  const catalog::CatalogSnapshot& snapshot) {
+  for (const RequiredPrivilege& required : plan.privileges) {
+    const catalog::TablePtr then = snapshot.FindTableByOid(required.object);
+    if (then == nullptr || then->is_virtual) continue;
+    const catalog::TablePtr today = snapshot.present()->catalog->FindTable(then->id);
+    const auto is_unchanged = [&](ColumnId id) {
+      const catalog::ColumnDescriptor* const before = then->FindColumn(id);
+      const catalog::ColumnDescriptor* const now = today->FindColumn(id);
+      return before != nullptr && now != nullptr && before->name == now->name;
+    };
+    if (today != nullptr && today->name == then->name && today->schema == then->schema &&
+        std::ranges::all_of(required.columns, is_unchanged)) {
+      continue;
+    }
+    return SqlStatus(sql::sqlstate::kObjectNotInPrerequisiteState,
+                     "a SECURITY DEFINER function cannot read \"" + then->name + "\" in the past")
+        .WithDetail("It, or a column that is read, has been dropped or renamed since.");
+  }
+  return {};
+}
+
 }  // namespace
 
 SqlStatus CheckPlanPrivileges(const planner::Plan& plan, const catalog::CatalogSnapshot& snapshot,
@@ -131,6 +157,8 @@ SqlStatus CheckPlanPrivileges(const planner::Plan& plan, const catalog::CatalogS
   if (plan.privileges.empty()) return {};
   const catalog::Present* const present = snapshot.present();
   if (present != nullptr && rights.in_policy) SQL_RETURN_IF_ERROR(RefusePastInPolicy(plan));
+  if (present != nullptr && rights.imposed)
+    SQL_RETURN_IF_ERROR(RefuseOutdatedInDefiner(plan, snapshot));
   if (rights.confined) SQL_RETURN_IF_ERROR(CheckConfined(plan, snapshot, rights));
   const catalog::CatalogSnapshot& rules = present != nullptr ? *present->catalog : snapshot;
   const catalog::RoleAccess current(rules, rights.role);

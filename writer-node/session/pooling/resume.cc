@@ -36,6 +36,7 @@ sql::SqlStatus PooledSession::Readmit(const catalog::CatalogSnapshot& catalog,
   session_.client_.database = database->name;
   SQL_RETURN_IF_ERROR(EnterDatabase(session_.parts_, catalog, role));
   ApplyServerSettings(session_.parts_);
+  session_.work_.Begin(session_.client_);
   SQL_RETURN_IF_ERROR(state_.Restore(token, open().state));
   Settings& settings = session_.settings_;
   settings.SetInternal(SettingId::kTransactionIsolation,

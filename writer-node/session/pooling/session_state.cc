@@ -6,8 +6,8 @@
 #include "common/pooling/link.h"
 #include "common/pooling/notes.h"
 #include "writer-node/session/ddl.h"
-#include "writer-node/session/long_text.h"
 #include "writer-node/session/notifications.h"
+#include "writer-node/session/parse_client_text.h"
 #include "writer-node/session/peer_codec.h"
 #include "writer-node/session/session.h"
 
@@ -68,9 +68,8 @@ sql::SqlStatus MalformedState() {
 
 // Returns the statement that the PREPARE of that name in `text` prepares.
 sql::SqlResult<QueryPtr> QueryOfPrepare(const std::string& name, const SharedText& text,
-                                        const std::vector<uint32_t>& types,
-                                        spill::Workspace* workspace) {
-  SQL_ASSIGN_OR_RETURN(const auto statements, ParseWithinBudget(text, workspace));
+                                        const std::vector<uint32_t>& types) {
+  SQL_ASSIGN_OR_RETURN(const auto statements, ParseClientText(text));
   for (const auto& parsed : statements) {
     if (parsed.statement->kind != parser::StatementKind::kPrepare) continue;
     const auto& prepare = static_cast<const parser::PrepareStmt&>(*parsed.statement);
@@ -181,10 +180,9 @@ sql::SqlStatus SessionState::RestorePrepared(const std::string& name, ByteView p
   const PlanScope& scope = session_.ScopeFor(*session_.LatestCatalog());
   const std::vector<uint32_t> given = UnpackOids(moved->given_types);
   Prepared prepared;
-  SQL_ASSIGN_OR_RETURN(prepared.query,
-                       moved->from_sql
-                           ? QueryOfPrepare(name, moved->text, given, scope.requester.workspace)
-                           : session_.manager_->plans().Parse(moved->text, given, scope));
+  SQL_ASSIGN_OR_RETURN(prepared.query, moved->from_sql ? QueryOfPrepare(name, moved->text, given)
+                                                       : session_.manager_->plans().Parse(
+                                                             moved->text, given, scope));
   prepared.from_sql = moved->from_sql;
   prepared.created = session_.functions_.ClockTimestamp();
   prepared.param_types = UnpackOids(moved->param_types);
