@@ -140,9 +140,8 @@ def describe(compared, outcome):
     return str(outcome if isinstance(outcome, Exception) else compared)[:400]
 
 
-def compare_file(directory, name, servers):
-    """Returns the statements of the file that differ, each with its line and both answers."""
-    total, differences = 0, {}
+def answers(directory, name, servers):
+    """Runs a file, and yields each statement with what Client.answer() gives on each server."""
     variables = {"abs_srcdir": "", "abs_builddir": "/nonexistent"}
     with contextlib.ExitStack() as stack:
         clients = []
@@ -161,15 +160,26 @@ def compare_file(directory, name, servers):
             if statement.gset is not None and len(getattr(result, "rows", None) or []) == 1:
                 for (column, _), value in zip(result.columns, result.rows[0], strict=True):
                     variables[statement.gset + column] = value or ""
-            if re.match(r"(?i)explain\b", statement.sql):
-                continue
-            total += 1
-            if expected != actual:
-                differences[total] = (
-                    f"{name}.sql:{statement.line}: {' '.join(statement.sql.split())[:300]}\n"
-                    f"  PostgreSQL: {describe(expected, result)}\n"
-                    f"  Borealis:   {describe(actual, outcome)}"
-                )
+            yield statement, (expected, result), (actual, outcome)
+
+
+def describe_difference(name, statement, reference, subject):
+    return (
+        f"{name}.sql:{statement.line}: {' '.join(statement.sql.split())[:300]}\n"
+        f"  PostgreSQL: {describe(*reference)}\n"
+        f"  Borealis:   {describe(*subject)}"
+    )
+
+
+def compare_file(directory, name, servers):
+    """Returns the statements of the file that differ, each with its line and both answers."""
+    total, differences = 0, {}
+    for statement, reference, subject in answers(directory, name, servers):
+        if re.match(r"(?i)explain\b", statement.sql):
+            continue
+        total += 1
+        if reference[0] != subject[0]:
+            differences[total] = describe_difference(name, statement, reference, subject)
     return pins.Outcome(pins.digest_of(directory / "sql" / f"{name}.sql"), total, differences)
 
 
