@@ -14,6 +14,7 @@ from processes import ROOT
 
 from . import script, servers
 from .generator import generate
+from .roles import compared, grammar, marked, modes
 from .tester import Tester
 
 
@@ -61,16 +62,36 @@ def arguments() -> argparse.Namespace:
         help="compare PostgreSQL with itself, to check determinism",
     )
     add("--print", action="store_true", help="print the schedules without playing them")
+    mode = parser.add_mutually_exclusive_group().add_argument
+    mode("--roles", action="store_true", help="compare what roles are permitted and shown")
+    mode("--marks", action="store_true", help="check the access rules that PostgreSQL lacks")
     return parser.parse_args()
+
+
+def check_access(args: argparse.Namespace) -> int:
+    drawn = map(compared.generate if args.roles else marked.generate, args.seeds)
+    schedules = grammar.parse(args.replay.read_text()) if args.replay else drawn
+    if args.print:
+        print("\n\n".join(schedule.text() for schedule in schedules))
+        return 0
+    if args.postgres_twice:
+        sys.exit("schedules: --postgres-twice cannot be combined with --roles or --marks")
+    mode = modes.comparison if args.roles else modes.secrecy
+    with modes.writers(args.build_dir) as writers, mode(writers) as tester:
+        tester.run(schedules, args.seconds)
+        tester.report(args.shrink_seconds, args.only, args.per_kind)
+    return 1 if tester.holes else 0
 
 
 def main() -> int:
     args = arguments()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers are stopped
+    if args.roles or args.marks:
+        return check_access(args)
     schedules = script.parse(args.replay.read_text()) if args.replay else map(generate, args.seeds)
     if args.print:
         print("\n\n".join(schedule.text() for schedule in schedules))
         return 0
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers are stopped
     with contextlib.ExitStack() as stack:
         server = stack.enter_context(servers.reference())
         if args.postgres_twice:

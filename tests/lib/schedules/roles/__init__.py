@@ -1,0 +1,1 @@
+"""The schedule tester's modes for access control: docs/design/schedules.md."""
