@@ -8,7 +8,8 @@ namespace borealis::wire {
 
 inline constexpr uint32_t kLevel1 = 1;  // release 0.1
 inline constexpr uint32_t kLevel2 = 2;  // release 0.2
+inline constexpr uint32_t kLevel3 = 3;  // release 0.3
 // The highest level that this program knows.
-inline constexpr uint32_t kLevelMax = kLevel2;
+inline constexpr uint32_t kLevelMax = kLevel3;
 
 }  // namespace borealis::wire

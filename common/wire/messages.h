@@ -44,6 +44,8 @@ enum class FrameType : uint8_t {
   kLockReply = 24,
   kLockWatch = 25,
   kLockWatchReply = 26,
+  kWriterLevel = 27,  // writer_level.h
+  kWriterLevelReply = 28,
   kLockRequests = 40,  // row and table locks, one way each: lock_messages.h
   kLockEvents = 41,
   kRaft = 32,  // member to member, opaque here

@@ -10,6 +10,7 @@
 #include "common/wire/peers.h"
 #include "common/wire/sequences.h"
 #include "common/wire/snapshot.h"
+#include "common/wire/writer_level.h"
 
 namespace borealis::testing {
 namespace {
@@ -57,7 +58,7 @@ void FuzzOne(ByteView input) {
   RoundTrip(input, DecodePeerAnswers, EncodePeerAnswers);
   RoundTrip(input, DecodeSequenceRequest, EncodeSequenceRequest);
   RoundTrip(input, DecodeSequenceReply, EncodeSequenceReply);
-  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 22;
+  const uint8_t decoder = static_cast<uint8_t>(input[0]) % 24;
   input.remove_prefix(1);
   RoundTrip(input, DecodeLockFrame, EncodeLockFrame);
   RoundTrip(input, DecodeLeaseMessage, EncodeLeaseMessage);
@@ -94,6 +95,10 @@ void FuzzOne(ByteView input) {
       return RoundTrip(input, DecodePromise, EncodePromise);
     case 14:
       return RoundTrip(input, DecodePromiseReply, EncodePromiseReply);
+    case 22:
+      return RoundTrip(input, DecodeWriterLevel, EncodeWriterLevel);
+    case 23:
+      return RoundTrip(input, DecodeLevelInForce, EncodeLevelInForce);
     case 15:
       return Manifest(input);
     case 16:
@@ -156,6 +161,8 @@ std::vector<Bytes> FuzzSeeds() {
       FuzzInput(19, EncodeHealth({1, 2, 3, 4, 5, 6})),
       FuzzInput(20, EncodeLockWatch({Incarnation(1), 2})),
       FuzzInput(21, EncodeLockState(LockState::kHeld)),
+      FuzzInput(22, EncodeWriterLevel({Incarnation(4), 3})),
+      FuzzInput(23, EncodeLevelInForce(3)),
   };
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/mutant.h"
+#include "common/wire/level.h"
 #include "storage-node/raft/quorum.h"
 
 namespace borealis::replica {
@@ -20,6 +21,16 @@ uint32_t Levels::KnownByAll(const raft::Config& config, env::MonotonicTime now) 
   for (const MemberId member : raft::AllMembers(config))
     level = std::min(level, KnownBy(member, now));
   return level;
+}
+
+void Levels::KeepWriters(const std::vector<Incarnation>& live) {
+  std::erase_if(writers_,
+                [&](const auto& entry) { return !std::ranges::binary_search(live, entry.first); });
+}
+
+uint32_t Levels::KnownBy(Incarnation writer) const {
+  const auto known = writers_.find(writer);
+  return known != writers_.end() ? known->second : wire::kLevel2;
 }
 
 }  // namespace borealis::replica

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <vector>
 
 #include "common/env/clock.h"
 #include "storage-node/raft/types.h"
@@ -27,6 +28,13 @@ class Levels {
   // The same of all voters, outgoing ones too, and learners.
   uint32_t KnownByAll(const raft::Config& config, env::MonotonicTime now) const;
 
+  // Notes the level that a writer knows. It cannot change during an incarnation.
+  void OnWriter(Incarnation writer, uint32_t level_max) { writers_[writer] = level_max; }
+  // Forgets all writers but these, which are in ascending order.
+  void KeepWriters(const std::vector<Incarnation>& live);
+  // Returns 2 for a writer that has not said: release 0.2 does not tell a new leader.
+  uint32_t KnownBy(Incarnation writer) const;
+
  private:
   struct Report {
     uint32_t level_max = 1;
@@ -35,6 +43,7 @@ class Levels {
   const MemberId self_;
   const uint32_t level_max_;
   std::map<MemberId, Report> reports_;
+  std::map<Incarnation, uint32_t> writers_;
 };
 
 }  // namespace borealis::replica

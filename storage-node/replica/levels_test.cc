@@ -29,5 +29,15 @@ TEST(Levels, OnlyTheLatestReportCountsAndOnlyWhileFresh) {
   EXPECT_EQ(levels.KnownBy(MemberId(2), kNow + 2 * Levels::kFresh), 1u);
 }
 
+TEST(Levels, AWriterThatHasNotSaidIsOfRelease02) {
+  Levels levels(MemberId(1), 3);
+  levels.OnWriter(Incarnation(1), 3);
+  levels.OnWriter(Incarnation(2), 3);
+  levels.KeepWriters({Incarnation(2), Incarnation(3)});
+  EXPECT_EQ(levels.KnownBy(Incarnation(1)), 2u);
+  EXPECT_EQ(levels.KnownBy(Incarnation(2)), 3u);
+  EXPECT_EQ(levels.KnownBy(Incarnation(3)), 2u);
+}
+
 }  // namespace
 }  // namespace borealis::replica

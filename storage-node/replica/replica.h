@@ -78,7 +78,7 @@ struct Options {
   uint64_t window_keys = certifier::Options().window_keys_max;
   uint32_t bucket_bits = certifier::Options().bucket_bits;  // equal on all members, for good
   uint32_t level_max = apply::kLevelMax;  // another stands for a program of another version
-  // A new cluster begins at this level, and writers that know it wait until it is in force.
+  // A new cluster begins at this level. With 1, the levels that writers know do not count.
   uint32_t level_base = wire::kLevel1;
   bool hold_level = false;  // the level of an existing cluster rises only by RaiseLevel
   size_t block_cache_bytes = 128u << 20;
@@ -200,11 +200,13 @@ class Replica {
   Result<LogIndex> ChangeMembers(const raft::ConfigChange& change);
 
   // Raises the state machine's level, which cannot be undone; `done` runs once it is in force.
-  // kNotLeader, kInvalidArgument (this program does not know it), kUnavailable (a member has not
-  // reported that it knows it), kOutcomeUnknown.
+  // kNotLeader, kInvalidArgument (this program does not know it), kUnavailable (a member or writer
+  // has not reported that it knows it), kOutcomeUnknown.
   void RaiseLevel(uint32_t level, std::function<void(Status)> done);
   // Returns the level in force, as of the last entry decided here.
   uint32_t level() const { return machine_->level(); }
+  // Notes the level that a writer knows, and returns the one in force. kNotLeader, kUnavailable.
+  Result<uint32_t> ReportWriterLevel(Incarnation writer, uint32_t level_max);
 
   // A frame kSnapshotOpen or kSnapshotRead of member `from`. `reply` gets the answer's payload.
   void OnSnapshotRequest(MemberId from, wire::FrameType type, ByteView payload,
@@ -376,6 +378,7 @@ class Replica {
   void FollowLevel();
   void ProposeLevel(uint32_t level, std::function<void(Status)> done);
   Status CheckAllKnow(uint32_t level) const;
+  Status CheckWritersKnow(uint32_t level) const;
   Status CheckWriterLevel(uint32_t writer_level) const;
   // end of replica_levels.cc
   void ProposeOther(Bytes payload, Proposals::OtherDone done);
@@ -417,6 +420,7 @@ class Replica {
   int log_reads_ = 0;  // of ReadLog, under way
   std::function<void(env::Task)> post_io_;
   int level_entries_ = 0;    // proposed and not yet decided
+  int allocations_ = 0;      // of incarnations; likewise
   uint64_t syncs_seen_ = 0;  // by TickHealth, and what they took
   uint64_t sync_us_seen_ = 0;
   bool horizon_proposed_ = false;  // an entry of it is under way

@@ -17,6 +17,7 @@ void Replica::MoveHorizon() {
     if (*alive != nullptr) (*alive)->MoveHorizon();
   });
   if (!is_leader() || !own_term_certified_) return;
+  levels_.KeepWriters(machine_->verdict_table().Live());
   const HorizonKeeper::Decision decision =
       horizon_keeper_.Decide(machine_->verdict_table().Live(), machine_->version(),
                              machine_->horizon(), env_.loop->clock().Monotonic());
@@ -155,11 +156,15 @@ void Replica::Allocate(const wire::AllocateIncarnation& request,
   entry.nonce = request.nonce;
   entry.writer_name = request.writer_name;
   entry.rank = request.rank;
-  ProposeOther(wire::EncodeIncarnation(entry), [done](Result<apply::Decided> decided) {
+  ++allocations_;
+  const uint32_t level = request.level;
+  ProposeOther(wire::EncodeIncarnation(entry), [this, level, done](Result<apply::Decided> decided) {
+    --allocations_;
     if (!decided.ok()) return done(decided.status());
     if (!decided->allocated) {
       return done(AlreadyExists("a later process has this writer's name, and lives"));
     }
+    levels_.OnWriter(decided->allocated, level);
     done(decided->allocated);
   });
 }

@@ -15,7 +15,8 @@ void Replica::FollowLevel() {
   }
   if (!options_.hold_level) {
     const raft::Config config = raft_->status().config.config;
-    level = std::max(level, levels_.KnownByAll(config, env_.clock->Monotonic()));
+    const uint32_t known = levels_.KnownByAll(config, env_.clock->Monotonic());
+    if (known > level && CheckWritersKnow(known).ok()) level = known;
   }
   if (level > machine_->level()) ProposeLevel(level, [](const Status&) {});
 }
@@ -29,12 +30,13 @@ void Replica::RaiseLevel(uint32_t level, std::function<void(Status)> done) {
   if (!is_leader()) return done(Status(Code::kNotLeader, "this member is not the leader"));
   if (!own_term_certified_) return done(Unavailable("the leader's term is just beginning"));
   if (const Status known = CheckAllKnow(level); !known.ok()) return done(known);
+  if (const Status known = CheckWritersKnow(level); !known.ok()) return done(known);
   ProposeLevel(level, std::move(done));
 }
 
 void Replica::ProposeLevel(uint32_t level, std::function<void(Status)> done) {
-  // Newer writers wait for the base level, so those that run below it are too old for it.
-  if (machine_->level() < options_.level_base) {
+  // Newer writers wait for level 2, so those that run below it are too old for it.
+  if (options_.level_base > wire::kLevel1 && machine_->level() < wire::kLevel2) {
     for (const Incarnation old : machine_->verdict_table().Live()) Fence(old, [](const Status&) {});
   }
   ++level_entries_;
@@ -58,8 +60,31 @@ Status Replica::CheckAllKnow(uint32_t level) const {
   return Status::Ok();
 }
 
+// No live writer is older than the level in force. One that was allocated before the Level entry is
+// checked here: the leader has decided all entries of earlier terms, and has no allocation under
+// way. Any later one passes CheckWriterLevel(), which admits none until that entry is decided.
+Status Replica::CheckWritersKnow(uint32_t level) const {
+  if (options_.level_base == wire::kLevel1 || machine_->level() < wire::kLevel2)
+    return Status::Ok();
+  if (allocations_ > 0) return Unavailable("a writer is starting");
+  for (const Incarnation writer : machine_->verdict_table().Live()) {
+    if (levels_.KnownBy(writer) >= level) continue;
+    return Unavailable("the writer with incarnation " + std::to_string(writer.value()) +
+                       " has not reported that it knows level " + std::to_string(level) +
+                       ": upgrade or stop it");
+  }
+  return Status::Ok();
+}
+
+Result<uint32_t> Replica::ReportWriterLevel(Incarnation writer, uint32_t level_max) {
+  if (!is_leader()) return Status(Code::kNotLeader, "this member is not the leader");
+  if (!own_term_certified_ || level_entries_ > 0) return Unavailable("the level is not known yet");
+  levels_.OnWriter(writer, level_max);
+  return machine_->level();
+}
+
 Status Replica::CheckWriterLevel(uint32_t writer_level) const {
-  const uint32_t base = options_.level_base;
+  const uint32_t base = std::min(options_.level_base, wire::kLevel2);  // that writers need
   if (base == wire::kLevel1 || !is_leader()) return Status::Ok();
   if (!own_term_certified_ || level_entries_ > 0) return Unavailable("the level is not known yet");
   const std::string in_force = "the cluster is at level " + std::to_string(machine_->level());

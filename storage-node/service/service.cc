@@ -4,6 +4,7 @@
 
 #include "common/wire/leases.h"
 #include "common/wire/log_entry.h"
+#include "common/wire/writer_level.h"
 
 namespace borealis::service {
 
@@ -45,6 +46,7 @@ bool MaySend(rpc::Role role, FrameType type) {
     case FrameType::kLockRequests:
     case FrameType::kLeaseMessage:
     case FrameType::kPromise:
+    case FrameType::kWriterLevel:
     case FrameType::kPeerAttach:
     case FrameType::kPeerCall:
     case FrameType::kPeerResponse:
@@ -250,6 +252,8 @@ void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, Byt
       return OnFence(session, request_id, payload);
     case FrameType::kPromise:
       return OnPromise(session, request_id, payload);
+    case FrameType::kWriterLevel:
+      return OnWriterLevel(session, request_id, payload);
     case FrameType::kLock:
     case FrameType::kLockWatch:
       return OnLock(session, type, request_id, payload);
@@ -463,6 +467,14 @@ void Service::OnPromise(Session& session, uint64_t request_id, ByteView payload)
   const auto horizon = replica_.Promise(promise->incarnation, promise->version);
   if (!horizon.ok()) return SendError(session.id(), request_id, horizon.status());
   Send(session.id(), request_id, {FrameType::kPromiseReply, wire::EncodePromiseReply(*horizon)});
+}
+
+void Service::OnWriterLevel(Session& session, uint64_t request_id, ByteView payload) {
+  const auto report = wire::DecodeWriterLevel(payload);
+  if (!report.ok()) return SendError(session.id(), request_id, report.status());
+  const auto level = replica_.ReportWriterLevel(report->incarnation, report->level_max);
+  if (!level.ok()) return SendError(session.id(), request_id, level.status());
+  Send(session.id(), request_id, {FrameType::kWriterLevelReply, wire::EncodeLevelInForce(*level)});
 }
 
 void Service::OnResolve(Session& session, uint64_t request_id, ByteView payload) {

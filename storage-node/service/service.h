@@ -77,6 +77,7 @@ class Service {
   void OnSubscribe(Session& session, uint64_t request_id, ByteView payload);
   void OnAllocate(Session& session, uint64_t request_id, ByteView payload);
   void OnFence(Session& session, uint64_t request_id, ByteView payload);
+  void OnWriterLevel(Session& session, uint64_t request_id, ByteView payload);
   void OnPromise(Session& session, uint64_t request_id, ByteView payload);
   void OnLock(Session& session, wire::FrameType type, uint64_t request_id, ByteView payload);
   void OnResolve(Session& session, uint64_t request_id, ByteView payload);

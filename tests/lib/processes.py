@@ -17,6 +17,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 from pgclient import Connection, ConnectionLost, PgError  # noqa: E402
 
 WRITER_PORT, WRITER_HTTP_PORT, MEMBER_HTTP_PORT, CTL = 0, 20, 50, "borealis-ctl"
+MEMBER_ADMIN_PORT = 40
 UNCERTAIN = ("08007", "08006", "57P01")  # at COMMIT these promise nothing
 
 
@@ -61,6 +62,10 @@ class ProcessCluster:
     def http_port(self, member):
         """Of a member's /metrics; members are numbered from 1."""
         return self.state["port_base"] + MEMBER_HTTP_PORT + self.member_entries()[member - 1].get("slot", member)
+
+    def admin_address(self, member):
+        """Returns the address of a member for borealis-ctl."""
+        return f"127.0.0.1:{self.http_port(member) - MEMBER_HTTP_PORT + MEMBER_ADMIN_PORT}"
 
     def member_entries(self):
         """Of all members that ever were, as of now."""

@@ -112,6 +112,9 @@ class Storage {
     return Unsupported("this storage keeps no times");
   }
 
+  // Returns the level in force (docs/design/versions.md), which never falls. kUnavailable.
+  virtual Result<uint32_t> LevelInForce(Milliseconds /*timeout*/) { return wire::kLevelMax; }
+
   // Values at a version, in the order of the keys: of as many of the first ones as fit into one
   // answer, and of one at least (unless there is none). kUnavailable, kBelowHorizon.
   virtual Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,

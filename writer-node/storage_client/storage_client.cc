@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/env/boot_clock.h"
+#include "common/wire/writer_level.h"
 #include "writer-node/storage_client/lock_link.h"
 
 namespace borealis::storage_client {
@@ -189,7 +190,20 @@ void StorageClient::PromiseLoop() {
                             wire::FrameType::kPromiseReply, now + options_.promise_interval * 5);
     // Without a leader there is nobody to tell, and nothing is dropped.
     if (reply.code() == Code::kFenced) return Fenced();
+    // Each new leader has to hear that this writer does not hold the level back.
+    if (reply.ok()) static_cast<void>(LevelInForce(options_.promise_interval));
   }
+}
+
+Result<uint32_t> StorageClient::LevelInForce(Milliseconds timeout) {
+  if (level_ >= wire::kLevelMax) return level_;
+  const Result<Bytes> reply = members_.CallLeader(
+      wire::FrameType::kWriterLevel, wire::EncodeWriterLevel({incarnation_, wire::kLevelMax}),
+      wire::FrameType::kWriterLevelReply, loop_.clock().Monotonic() + timeout);
+  if (reply.code() == Code::kUnsupported) return level_;  // the leader runs release 0.2
+  RETURN_IF_ERROR(reply.status());
+  ASSIGN_OR_RETURN(const uint32_t level, wire::DecodeLevelInForce(*reply));
+  return level_ = std::max(level_, level);
 }
 
 void StorageClient::Rebase() {

@@ -91,6 +91,7 @@ class StorageClient final : public Storage {
   Version local_version() const override { return stream_.version(); }
   Status WaitForLocal(Version version, Milliseconds timeout) override;
   Result<Version> ReadIndex(Milliseconds timeout) override;
+  Result<uint32_t> LevelInForce(Milliseconds timeout) override;
   Result<Version> VersionAt(env::WallTime time, Milliseconds timeout) override;
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
@@ -148,6 +149,7 @@ class StorageClient final : public Storage {
   env::Random& random_;
   Incarnation incarnation_;
   bool opened_ = false;
+  uint32_t level_ = wire::kLevel2;  // the highest that is known to be in force
   Members members_;
   Peers peers_{&members_};
   SequenceClient sequences_{&members_};

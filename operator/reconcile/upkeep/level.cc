@@ -17,6 +17,13 @@ bool HasFirstFormats(const specs::Identity& identity) {
   return specs::Revision{identity.min_version, {}}.legacy();
 }
 
+// Returns whether the oldest release that may be started cannot read volumes of this level.
+bool RulesOutMinVersion(const specs::Identity& identity, uint32_t level) {
+  constexpr uint32_t kLevelOfRelease03 = 3;
+  if (level >= kLevelOfRelease03) return specs::ReleaseOf(identity.min_version) < std::pair(0, 3);
+  return level >= kWritersLevel && HasFirstFormats(identity);
+}
+
 Outcome HoldLevel(Run& run) {
   run.extras.member.unhashed_flags.push_back("--hold-level");
   if (!run.revision.legacy() && HasFirstFormats(run.identity)) run.hold_writers = true;
@@ -59,7 +66,7 @@ Outcome RaiseLevel(Run& run) {
   if (run.revision.legacy() || run.hold_members || !leader) return Outcome::Complete();
   const uint32_t level = leader->beat.level, top = leader->beat.level_max;
   if (level >= top) {  // it may have been raised by hand
-    const bool unrecorded = level >= kWritersLevel && HasFirstFormats(run.identity);
+    const bool unrecorded = RulesOutMinVersion(run.identity, level);
     return RetryUnlessOk(unrecorded ? CloseWayBack(run) : Status::Ok());
   }
   const bool going_back =
