@@ -1,6 +1,7 @@
 #include "common/sql/long_work.h"
 
 #include "common/sql/sqlstate.h"
+#include "common/sql/text/utf8.h"
 
 namespace borealis::sql {
 namespace {
@@ -9,6 +10,13 @@ SqlStatus FromOwner(const Status& status) {
   if (status.ok()) return {};
   if (status.code() == Code::kCancelled) return {sqlstate::kQueryCanceled, status.message()};
   return SqlStatus(sqlstate::kOutOfMemory, "out of memory").WithDetail(status.message());
+}
+
+// An error may quote an argument, and the loop copies a message several times.
+void Shorten(std::string* text) {
+  constexpr size_t kBytesMax = 1u << 20;
+  if (text->size() <= kBytesMax) return;
+  *text = text->substr(0, utf8::Previous(*text, kBytesMax + 1)) + "...";
 }
 
 }  // namespace
@@ -46,6 +54,10 @@ SqlStatus RunOnSideThread(const std::function<SqlStatus()>& work) {
       // The watch knows why.
     }
     const UnwatchedScope unwatched;
+    if (!status.ok()) {
+      SqlError& error = status.mutable_error();
+      for (std::string* text : {&error.message, &error.detail, &error.context}) Shorten(text);
+    }
     outcome = watch.outcome();
     stopped_by = watch.status();
   })));

@@ -165,7 +165,7 @@ class TemplateScanner {
         return ReadChoice(kDayNames, 1, &fields_.weekday);
       case Pattern::kZoneHour:
         // A separator of the template may have swallowed the sign.
-        if (rest_.find_first_of("+- ") == 0) {
+        if (rest_.substr(0, 1).find_first_of("+- ") == 0) {
           SkipCharacter();
         } else if (surplus_ <= 0) {
           skipped_minus_ = false;

@@ -172,7 +172,8 @@ class PatternParser {
     if (in_.Take(basic ? "\\(" : "(")) return lookarounds_ > 0 ? ParseEnclosed() : ParseGroup();
     if (in_.Take("[")) return AddSet(in_.TakeBracket(tree_.options, tree_.groups.size()));
     if (in_.Take(".")) return AddSet({{}, {}, true});
-    if (AtBound() || (!basic && in_.rest().find_first_of("*+?") == 0)) in_.Fail(kBadOperand);
+    const bool at_quantifier = in_.Peek() == '*' || in_.Peek() == '+' || in_.Peek() == '?';
+    if (AtBound() || (!basic && at_quantifier)) in_.Fail(kBadOperand);
     if (in_.Take("\\") && basic && in_.Peek() >= '1' && in_.Peek() <= '9') {
       return AddBackReference(in_.TakeDigits(10, 1, 1));
     }

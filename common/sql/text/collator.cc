@@ -4,7 +4,23 @@
 #include <unicode/uloc.h>
 #include <unicode/unistr.h>
 
+#include "common/sql/text/mark_order.h"
+
 namespace borealis::sql {
+namespace {
+
+// Returns text that the collator orders like `text`. Only one that normalizes has to sort marks.
+std::string_view WithMarksInOrder(const UCollator* collator, std::string_view text,
+                                  std::string* buffer) {
+  UErrorCode error = U_ZERO_ERROR;
+  if (ucol_getAttribute(collator, UCOL_NORMALIZATION_MODE, &error) != UCOL_ON) return text;
+  std::optional<std::string> ordered = DecomposeIfManyMarks(text, /*compatibility=*/false);
+  if (!ordered) return text;
+  *buffer = std::move(*ordered);
+  return *buffer;
+}
+
+}  // namespace
 
 SqlResult<std::unique_ptr<IcuCollator>> IcuCollator::Open(std::string_view locale) {
   const std::string name(locale);
@@ -34,12 +50,17 @@ IcuCollator::~IcuCollator() {
 }
 
 int IcuCollator::Compare(std::string_view a, std::string_view b) const {
+  std::string buffers[2];
+  a = WithMarksInOrder(collator_, a, &buffers[0]);
+  b = WithMarksInOrder(collator_, b, &buffers[1]);
   UErrorCode error = U_ZERO_ERROR;
   return ucol_strcollUTF8(collator_, a.data(), static_cast<int32_t>(a.size()), b.data(),
                           static_cast<int32_t>(b.size()), &error);
 }
 
 void IcuCollator::AppendSortKey(std::string_view text, std::string* out) const {
+  std::string buffer;
+  text = WithMarksInOrder(collator_, text, &buffer);
   const icu::UnicodeString units =
       icu::UnicodeString::fromUTF8({text.data(), static_cast<int32_t>(text.size())});
   const size_t start = out->size();

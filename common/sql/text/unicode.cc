@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/sql/io.h"
 #include "common/sql/text/ascii.h"
+#include "common/sql/text/mark_order.h"
 #include "common/sql/text/utf8.h"
 
 namespace borealis::sql {
@@ -141,12 +142,13 @@ std::string NormalizeUnicode(std::string_view text, NormalForm form) {
   const icu::Normalizer2* normalizer = icu::Normalizer2::getInstance(
       nullptr, compatibility ? "nfkc" : "nfc", composed ? UNORM2_COMPOSE : UNORM2_DECOMPOSE, error);
   BOREALIS_CHECK(U_SUCCESS(error));  // the data is part of the library
-  return FromUtf16(normalizer->normalize(ToUtf16(text), error));
+  const std::optional<std::string> ordered = DecomposeIfManyMarks(text, compatibility);
+  return FromUtf16(normalizer->normalize(ToUtf16(ordered ? *ordered : text), error));
 }
 
 std::optional<std::string> SaslPrep(std::string_view password) {
   if (ascii::IsAscii(password)) return std::string(password);
-  if (!IsValidText(password)) return std::nullopt;
+  if (!IsValidText(password) || HasManyMarks(password)) return std::nullopt;
   UErrorCode error = U_ZERO_ERROR;
   const icu::LocalUStringPrepProfilePointer profile(
       usprep_openByType(USPREP_RFC4013_SASLPREP, &error));
