@@ -5,6 +5,7 @@
 #include "writer-node/binder/bind_query.h"
 #include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/query_exprs.h"
+#include "writer-node/binder/system_calls.h"
 
 namespace borealis::binder {
 namespace {
@@ -156,6 +157,7 @@ void ResolveAggregateCall(Binder& binder, const parser::FunctionCall& call, cons
       Check(call.within_group ? sql::ResolveOrderedAggregate(name, direct, given)
                               : sql::ResolveAggregate(name, call.star, given),
             call.location);
+  RequireSystemFunction(binder, resolved.aggregate->oid, call.location);
   spec->aggregate = resolved.aggregate;
   spec->type = resolved.result_type;
   size_t position = 0;

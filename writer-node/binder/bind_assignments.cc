@@ -12,6 +12,13 @@ namespace {
 ExprPtr TargetDefault(Binder& binder, const BoundModify& modify, size_t position) {
   const catalog::ColumnDescriptor* of_view =
       modify.view == nullptr ? nullptr : modify.view->DefaultFor(position);
+  // Only INSERT falls back on the table's default.
+  if (modify.view != nullptr && of_view == nullptr && modify.kind == ModifyKind::kUpdate) {
+    const catalog::ColumnDescriptor& column = modify.table->columns[position];
+    return Check(
+        sql::CoerceForColumn(sql::MakeNull({sql::oid::kUnknown, -1}), column.type(), column.name),
+        -1);
+  }
   return binder.ColumnDefault(of_view != nullptr ? *of_view : modify.table->columns[position]);
 }
 

@@ -6,6 +6,7 @@
 #include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/foreign_text.h"
 #include "writer-node/binder/query_exprs.h"
+#include "writer-node/binder/system_calls.h"
 #include "writer-node/binder/volatile_calls.h"
 #include "writer-node/catalog/sql_types.h"
 
@@ -66,10 +67,13 @@ std::string Binder::FunctionName(const parser::FunctionCall& call) {
          call.location);
   }
   CheckBuiltinCall(*this, name, call.location);
+  const catalog::RolePtr role = catalog_.FindRoleByOid(options_.role);
+  out_->code.names_function |= role == nullptr || !role->superuser;
   // These run the query that they are given.
   out_->code.runs |= name == "ts_stat" || (name == "ts_rewrite" && call.args.size() == 2);
   if (call.name.size() == 1) return name;
   const std::string& schema = call.name[call.name.size() - 2];
+  RequireSystemSchema(*this, schema, call.location);
   if (std::string own = "borealis." + name; schema == "borealis" && sql::FunctionExists(own)) {
     CheckBuiltinCall(*this, own, call.location);
     // These run a statement of their own, as a user's function may.

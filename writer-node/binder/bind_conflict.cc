@@ -51,7 +51,11 @@ ConflictTarget BindConflictTarget(Binder& binder, const parser::OnConflict& conf
     out.predicate =
         by_position(binder.BindPredicate(*conflict.target_where, &scope, Clause::kIndexPredicate));
   }
-  if (insert.view == nullptr) binder.statement()->privileges.push_back(std::move(reads));
+  if (insert.view == nullptr) {
+    binder.statement()->privileges.push_back(std::move(reads));
+  } else {
+    insert.view->RequireSelectOf(reads.columns);
+  }
   return out;
 }
 
@@ -125,6 +129,8 @@ IndexId NamedArbiter(Binder& binder, const BoundModify& insert, const std::strin
   if (insert.view == nullptr) {
     binder.statement()->privileges.push_back(
         {table.oid, binder.check_as_, kNeedsSelect, constraint->columns});
+  } else {
+    insert.view->RequireSelectOf(constraint->columns);
   }
   return constraint->index;
 }

@@ -7,6 +7,7 @@
 #include "common/sql/user_types.h"
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/binder/bind_variables.h"
+#include "writer-node/binder/system_calls.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
@@ -93,6 +94,12 @@ ExprPtr Binder::BindPredicate(const parser::Expr& expr, Scope* scope, Clause cla
 }
 
 ExprPtr Binder::BindExpr(const parser::Expr& expr, Scope* scope, Clause clause) {
+  ExprPtr out = BindNode(expr, scope, clause);
+  RequireSystemCalls(*this, out.get());
+  return out;
+}
+
+ExprPtr Binder::BindNode(const parser::Expr& expr, Scope* scope, Clause clause) {
   using parser::ExprKind;
   if (options_.check_cancel) {
     if (sql::SqlStatus status = options_.check_cancel(); !status.ok())

@@ -91,7 +91,9 @@ FromPtr ViewFrom(Binder& binder, const catalog::TablePtr& view, const std::strin
                  const Query* owner) {
   FromPtr from = SubqueryFrom(binder, ExpandView(binder, *view), alias, owner);
   if (from->columns.size() != view->visible_columns()) {
-    Fail("XX001", "the query of view \"" + view->name + "\" does not match its columns");
+    // In the past, a function's row type may have had other columns.
+    Fail(binder.catalog_.present() != nullptr ? "55000" : "XX001",
+         "the query of view \"" + view->name + "\" does not match its columns");
   }
   for (size_t i = 0; i < from->columns.size(); ++i) from->columns[i].name = view->columns[i].name;
   from->view = view;

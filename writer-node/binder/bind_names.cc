@@ -4,6 +4,7 @@
 #include "common/sql/io.h"
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/binder/bind_variables.h"
+#include "writer-node/binder/system_calls.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/parser/parser.h"
 
@@ -78,7 +79,11 @@ ExprPtr Binder::BindSystemColumn(const ScopeRelation& relation, const std::strin
   if (name != "tableoid") Unsupported("the system column \"" + name + "\"", location);
   if (relation.table != nullptr && view_ == nullptr && stored_expressions_ == 0 &&
       table_oids_read_.insert(relation.table->oid).second) {
-    out_->privileges.push_back({relation.table->oid, check_as_, kNeedsSelect});
+    // Its partition says something about each column of a row.
+    RequiredPrivilege all{relation.table->oid, check_as_, kNeedsSelect};
+    for (const catalog::ColumnDescriptor& column : relation.table->columns)
+      all.columns.push_back(column.id);
+    out_->privileges.push_back(std::move(all));
   }
   if (relation.table_oid >= 0)
     return ReadColumn({name, relation.table_oid, {sql::oid::kOid, -1}}, location);
@@ -184,6 +189,7 @@ catalog::TablePtr Binder::FindTable(const parser::RelationName& name) {
 
 catalog::TablePtr Binder::RequireTable(const parser::RelationName& name) {
   CheckTemporarySchema(*this, name.schema, name.location);
+  RequireSystemSchema(*this, name.schema, name.location);
   if (auto table = FindTable(name)) {
     if (table->persistence == catalog::Persistence::kTemporary && table->has_storage() &&
         table->schema != options_.temp_schema) {

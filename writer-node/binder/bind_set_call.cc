@@ -7,6 +7,7 @@
 #include "writer-node/binder/bind_query.h"
 #include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/query_exprs.h"
+#include "writer-node/binder/system_calls.h"
 
 namespace borealis::binder {
 namespace {
@@ -83,7 +84,9 @@ struct FromCall {
   bool named_by_alias = false;  // its one column has no name of its own
 };
 
-FromCall MakeFromCall(const sql::ResolvedFunction& resolved, std::vector<ExprPtr> args) {
+FromCall MakeFromCall(Binder& binder, const sql::ResolvedFunction& resolved,
+                      std::vector<ExprPtr> args) {
+  RequireSystemFunction(binder, resolved.function->oid, -1);
   FromCall out;
   out.call.function = resolved.function;
   out.call.args = std::move(args);
@@ -161,23 +164,25 @@ std::vector<FromCall> BindFunctionItem(Binder& binder, const parser::FunctionIte
       std::vector<ExprPtr> args;
       args.push_back(binder.BindExpr(*array, scope, Clause::kFunctionArgs));
       const auto resolved = Check(sql::ResolveCall(name, &args), call->location);
-      out.push_back(MakeFromCall(resolved, std::move(args)));
+      out.push_back(MakeFromCall(binder, resolved, std::move(args)));
     }
   } else if (const auto overloads =
                  plain_call ? UserOverloads(binder, *call) : std::vector<const sql::Function*>();
              std::ranges::any_of(overloads, &sql::Function::returns_set)) {
     std::vector<ExprPtr> args = binder.BindExprs(call->args, scope, Clause::kFunctionArgs);
     const auto resolved = ResolveUserCall(binder, *call, overloads, &args);
+    if (!resolved.function->returns_set)
+      RequireSystemFunction(binder, resolved.function->oid, call->location);
     out.push_back(
         resolved.function->returns_set
-            ? MakeFromCall(resolved, std::move(args))
+            ? MakeFromCall(binder, resolved, std::move(args))
             : ExpressionInFrom(MakeRoutineCall(binder, resolved, std::move(args), call->location),
                                *call));
   } else if (plain_call && sql::IsTableFunction(name)) {
     std::vector<ExprPtr> args;
     const auto resolved =
         BindCallArguments(binder, *call, name, scope, Clause::kFunctionArgs, &args);
-    out.push_back(MakeFromCall(resolved, std::move(args)));
+    out.push_back(MakeFromCall(binder, resolved, std::move(args)));
   } else {
     // An inlined call would lose the name of its OUT parameter.
     const bool inlines = std::exchange(binder.options_.inline_functions, false);
@@ -202,6 +207,7 @@ ExprPtr BindSetReturningCall(Binder& binder, const parser::FunctionCall& call,
 ExprPtr AddSetCall(Binder& binder, const sql::ResolvedFunction& resolved, std::vector<ExprPtr> args,
                    Scope* scope, Clause clause, int location) {
   CheckSetCallPlace(*scope, clause, location);
+  RequireSystemFunction(binder, resolved.function->oid, location);
   Query* query = scope->query;
   SetColumn column;
   column.call.args = std::move(args);

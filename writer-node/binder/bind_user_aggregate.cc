@@ -76,6 +76,8 @@ ExprPtr BindStep(Binder& binder, catalog::Oid oid, std::span<const sql::Type> ty
   const sql::Function* function =
       routine != nullptr ? FunctionOf(binder, routine).get() : sql::FindFunction(oid);
   if (function == nullptr) Fail("XX000", "a function of an aggregate is missing");
+  if (routine == nullptr && !binder.catalog_.database().system_acls.empty())
+    binder.out_->privileges.push_back({oid, 0, kNeedsExecute});
   std::vector<ExprPtr> args;
   for (const sql::Type& type : types)
     args.push_back(sql::MakeColumn(static_cast<uint32_t>(args.size()), type));

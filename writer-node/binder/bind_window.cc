@@ -205,6 +205,10 @@ bool IsWindowFunction(std::string_view name) {
 
 void BindWindowClause(Binder& binder, const parser::SelectStmt& select, Scope* scope) {
   for (const parser::WindowSpec& spec : select.windows) {
+    if (binder.options_.check_cancel) {
+      if (sql::SqlStatus status = binder.options_.check_cancel(); !status.ok())
+        Rethrow(std::move(status), -1);
+    }
     for (const NamedWindow& known : scope->windows) {
       if (known.spec->name != spec.name) continue;
       Fail("42P20", "window \"" + spec.name + "\" is already defined", spec.location);

@@ -193,6 +193,7 @@ class Binder {
 
   // bind_expr.cc
   ExprPtr BindExpr(const parser::Expr& expr, Scope* scope, Clause clause);
+  ExprPtr BindNode(const parser::Expr& expr, Scope* scope, Clause clause);
   ExprPtr BindPredicate(const parser::Expr& expr, Scope* scope, Clause clause);
   // A default or check as the catalog keeps it.
   ExprPtr BindCatalogExpr(const std::string& text, Scope* scope, Clause clause);

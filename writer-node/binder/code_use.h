@@ -16,6 +16,8 @@ struct CodeUse {
   bool runs = false;
   bool draws = false;        // it calls nextval()
   bool has_effects = false;  // it calls another function that leaves a trace, such as a lock
+  // It names a built-in function, which the role may have lost the right to call.
+  bool names_function = false;
   std::vector<uint32_t> volatile_routines;  // the OIDs of those of the functions that may write
   // Of the catalog that it was bound against. Any new or changed routine can change its meaning.
   uint64_t routines_digest = 0;

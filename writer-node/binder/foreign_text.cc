@@ -41,15 +41,15 @@ catalog::Oid ForeignAuthorWithin(Binder& binder, catalog::Oid owner) {
   return catalog::Trusts(binder.catalog_, role, owner) ? 0 : owner;
 }
 
-// Where privileges are enforced, the plan is refused without one.
-bool LendsRights(Binder& binder, const catalog::TableDescriptor& view) {
+// Where privileges are enforced, the plan is refused without them.
+bool LendsRights(Binder& binder, const catalog::TableDescriptor& view, uint32_t privileges) {
   if (binder.catalog_.database().enforce_privileges) return true;
   const auto is_granted = [&](catalog::Oid role) {
     if (role == 0 || role == view.owner) return true;
     DependOnRoles(binder);
     const catalog::RoleAccess access(binder.catalog_, role);
     return access.superuser() ||
-           access.Granted(catalog::AclKind::kRelation, view.acl, view.owner) != 0;
+           (privileges & ~access.Granted(catalog::AclKind::kRelation, view.acl, view.owner)) == 0;
   };
   return is_granted(binder.check_as_ != 0 ? binder.check_as_ : binder.options_.role) &&
          is_granted(binder.foreign_author_);

@@ -16,8 +16,8 @@ inline bool IsInForeignText(const Binder& binder) {
 
 // Returns what Binder::foreign_author_ becomes within a view, policy or aggregate of `owner`.
 catalog::Oid ForeignAuthorWithin(Binder& binder, catalog::Oid owner);
-// Returns whether the view is read with its owner's rights, which takes a privilege on it.
-bool LendsRights(Binder& binder, const catalog::TableDescriptor& view);
+// Returns whether the view is read with its owner's rights, which takes these privileges on it.
+bool LendsRights(Binder& binder, const catalog::TableDescriptor& view, uint32_t privileges);
 
 // Fails with 42501 if the text may not call the built-in function of that name.
 void CheckBuiltinCall(Binder& binder, std::string_view name, int location);

@@ -190,22 +190,20 @@ void ApplyPolicies(Binder& binder, BoundModify* modify, catalog::Oid role, bool 
   }
   modify->policy_columns = binder.NewRow(*modify->table, modify->alias);
   PolicySet policies(binder, modify->table, role);
-  const auto does = [&](ModifyKind own, parser::MergeAction action) {
-    return kind == own || std::ranges::count(modify->whens, action, &BoundMergeWhen::action) > 0;
-  };
-  if (does(ModifyKind::kInsert, parser::MergeAction::kInsert)) {
+  // As in PostgreSQL, MERGE needs the privileges for the policies of actions that it lacks.
+  const bool merges = kind == ModifyKind::kMerge;
+  if (merges || kind == ModifyKind::kInsert) {
     policies.AddChecks(kInsert, 'a', true, modify);
     if (reads && kind == ModifyKind::kInsert) policies.AddChecks(kInsert, 'r', false, modify);
   }
-  if (does(ModifyKind::kUpdate, parser::MergeAction::kUpdate) || upserts) {
+  if (merges || kind == ModifyKind::kUpdate || upserts) {
     if (kind != ModifyKind::kUpdate)
       policies.AddChecks(upserts ? kConflict : kMergeUpdate, 'w', false, modify);
     if (upserts) policies.AddChecks(kConflict, 'r', false, modify);
     policies.AddChecks(kUpdate, 'w', true, modify);
     if (reads) policies.AddChecks(kUpdate, 'r', false, modify);
   }
-  if (kind == ModifyKind::kMerge && does(ModifyKind::kDelete, parser::MergeAction::kDelete))
-    policies.AddChecks(kMergeDelete, 'd', false, modify);
+  if (merges) policies.AddChecks(kMergeDelete, 'd', false, modify);
 }
 
 sql::SqlResult<catalog::ViewDefinition> DefinePolicyCondition(const catalog::TableDescriptor& table,

@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "common/sql/io.h"
+#include "common/sql/missing.h"
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_routine.h"
 #include "writer-node/binder/guard.h"
 #include "writer-node/catalog/sql_types.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/parser/ast_code.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/parser/scanner.h"
@@ -61,6 +63,15 @@ std::vector<RoutinePtr> MatchingRoutines(Binder& binder, const parser::ObjectRef
     }
   }
   return found;
+}
+
+// One function with optional arguments stands for several of PostgreSQL's.
+bool Takes(const catalog::SystemObject& object, const std::vector<catalog::Oid>& types) {
+  if (object.args == types) return true;
+  const sql::Function* const function = sql::FindFunction(object.name, object.args);
+  return function != nullptr && types.size() < object.args.size() &&
+         types.size() + function->defaults >= object.args.size() &&
+         std::equal(types.begin(), types.end(), object.args.begin());
 }
 
 RoutinePtr RequireRoutine(Binder& binder, const parser::ObjectRef& ref) {
@@ -137,6 +148,34 @@ sql::SqlResult<RoutinePtr> FindRoutine(const parser::ObjectRef& ref, const BindO
   return Guard<RoutinePtr>(unplaced, [&] {
     Binder binder(unplaced);
     return RequireRoutine(binder, ref);
+  });
+}
+
+sql::SqlResult<std::optional<catalog::SystemObject>> FindSystemFunction(
+    const parser::ObjectRef& ref, const BindOptions& options) {
+  using Found = std::optional<catalog::SystemObject>;
+  std::string name = ref.name.back();
+  const std::string schema = ref.name.size() > 1 ? ref.name[ref.name.size() - 2] : "pg_catalog";
+  if (schema != "pg_catalog" && (schema != "information_schema" || !name.starts_with("_pg_")))
+    name = schema + "." + name;
+  return Guard<Found>(options, [&] {
+    Binder binder(options);
+    std::vector<catalog::Oid> types;
+    for (const parser::TypeName& type : ref.signature.inputs)
+      types.push_back(binder.ResolveType(type).oid);
+    Found found;
+    for (catalog::SystemObject& function : catalog::SystemFunctions()) {
+      if (function.name != name || (ref.signature.given && !Takes(function, types))) continue;
+      if (found) {
+        Fail("42725", "function name \"" + name + "\" is not unique", -1,
+             "Specify the argument list to select the function unambiguously.");
+      }
+      found = std::move(function);
+    }
+    if (!found && schema == "pg_catalog" && !sql::FunctionExists(name) &&
+        sql::IsPostgresFunction(name))
+      Unsupported("changing the privileges on function " + name);
+    return found;
   });
 }
 

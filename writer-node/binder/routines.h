@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,11 @@ std::string RoutineSignature(const catalog::CatalogSnapshot& catalog,
 // 42725 if there are several, and 42809 if it is of another kind.
 sql::SqlResult<catalog::RoutinePtr> FindRoutine(const parser::ObjectRef& ref,
                                                 const BindOptions& options);
+
+// Finds the built-in function or aggregate that GRANT names. Returns none if there is no such one,
+// and fails with 42725 if there are several.
+sql::SqlResult<std::optional<catalog::SystemObject>> FindSystemFunction(
+    const parser::ObjectRef& ref, const BindOptions& options);
 
 struct ResolvedSupportFunction {
   catalog::Oid oid = 0;

@@ -38,7 +38,10 @@ std::string_view CheckOptionOf(const catalog::TableDescriptor& view) {
 
 ViewTarget::ViewTarget(Binder& binder, catalog::TablePtr view, BoundModify* modify)
     : binder_(binder), view_(std::move(view)) {
-  const QueryPtr query = ExpandView(binder, *view_);
+  const uint32_t changes = modify->kind == ModifyKind::kInsert   ? kNeedsInsert
+                           : modify->kind == ModifyKind::kUpdate ? kNeedsUpdate
+                                                                 : kNeedsDelete;
+  const QueryPtr query = ExpandView(binder, *view_, kNeedsSelect | changes);
   columns_ = Unfold(*view_, query.get(), false, modify);
   levels_.push_back({view_->oid, binder.check_as_});
 }
@@ -75,6 +78,12 @@ std::vector<ViewTarget::Column> ViewTarget::Unfold(const catalog::TableDescripto
   const catalog::Oid role = item->check_as;
   const std::vector<BoundColumn> shown = item->columns;
   const catalog::TablePtr under = item->view != nullptr ? item->view : item->table;
+  std::set<int> used;
+  CollectColumns(*binder_.statement(), query, &used);
+  owners_reads_.push_back({under->oid, role, kNeedsSelect});
+  for (size_t i = 0; i < shown.size(); ++i) {
+    if (used.contains(shown[i].id)) owners_reads_.back().columns.push_back(under->columns[i].id);
+  }
   // A view whose triggers make the change counts as a table.
   const bool unfolds = under->is_view() && !HasInsteadTrigger(*under, modify->kind);
   const std::vector<Column> lower =
@@ -134,6 +143,13 @@ void ViewTarget::RequirePrivilege(uint32_t privilege,
   }
 }
 
+void ViewTarget::RequireSelectOf(const std::vector<ColumnId>& table_columns) {
+  for (const Column& column : columns_) {
+    if (column.position >= 0 && std::ranges::count(table_columns, column.ids.front()) > 0)
+      arbiters_.push_back(column.ids.back());
+  }
+}
+
 void ViewTarget::AddRow(const std::string& alias, const std::vector<BoundColumn>& table_row,
                         Scope* scope) {
   const std::vector<BoundColumn> row = binder_.NewRow(*view_, alias);
@@ -174,11 +190,15 @@ std::vector<ExprPtr> ViewTarget::Finish(BoundModify* modify) {
   ForEachExpr(modify, [&](ExprPtr* e) {
     if (*e != nullptr) CollectColumns(statement, **e, &used);
   });
-  RequiredPrivilege reads{view_->oid, binder_.check_as_, kNeedsSelect};
+  RequiredPrivilege reads{view_->oid, binder_.check_as_, kNeedsSelect, arbiters_};
   for (const auto& [id, position] : shown_) {
     if (used.contains(id)) reads.columns.push_back(view_->columns[position].id);
   }
-  if (!reads.columns.empty()) statement.privileges.push_back(std::move(reads));
+  if (!reads.columns.empty()) {
+    statement.privileges.push_back(std::move(reads));
+    statement.privileges.insert(statement.privileges.end(), owners_reads_.begin(),
+                                owners_reads_.end());
+  }
   const auto substitute = [this](ExprPtr* e) {
     if (*e != nullptr) Substitute(e);
   };

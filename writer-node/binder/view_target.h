@@ -32,6 +32,9 @@ class ViewTarget {
   // Notes a privilege on the view and, for the owner of each view, on the relation under it.
   void RequirePrivilege(uint32_t privilege, const std::vector<size_t>& view_positions) const;
 
+  // Notes SELECT on the view's columns that show these columns of the table.
+  void RequireSelectOf(const std::vector<ColumnId>& table_columns);
+
   // Makes a row of the view visible in `scope` that stands for the table's row `table_row`.
   void AddRow(const std::string& alias, const std::vector<BoundColumn>& table_row, Scope* scope);
   // Replaces the columns of the view's rows by what they stand for.
@@ -64,6 +67,9 @@ class ViewTarget {
   std::vector<BoundColumn> table_row_;
   std::vector<Column> columns_;
   std::vector<Level> levels_;  // parallel to Column::ids
+  // What the views' owners need if the statement reads any column: all that their queries read.
+  std::vector<RequiredPrivilege> owners_reads_;
+  std::vector<ColumnId> arbiters_;  // the view's columns that ON CONFLICT reads
   // The name of each view that has a WHERE, with that condition, from the innermost on.
   std::vector<std::pair<std::string, ExprPtr>> filters_;
   size_t barrier_filters_ = 0;  // so many of them belong to a security barrier, or lie below one

@@ -16,9 +16,9 @@ namespace borealis::binder {
 namespace {
 
 // Returns whose privileges count for what the view reads; 0 for the current role.
-catalog::Oid RoleWithin(Binder& binder, const catalog::TableDescriptor& view) {
+catalog::Oid RoleWithin(Binder& binder, const catalog::TableDescriptor& view, uint32_t privileges) {
   if (HasViewOption(view, "security_invoker")) return 0;
-  return LendsRights(binder, view) ? view.owner : binder.check_as_;
+  return LendsRights(binder, view, privileges) ? view.owner : binder.check_as_;
 }
 
 // Makes the binder resolve names as they were when a view or a table's policy was defined, while it
@@ -170,7 +170,7 @@ DefinedView DefineView(Binder& binder, const parser::SelectStmt& query, int name
   return out;
 }
 
-QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view) {
+QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view, uint32_t privileges) {
   const auto& open = binder.open_views_;
   if (std::find(open.begin(), open.end(), view.oid) != open.end()) {
     Fail("42P17", "infinite recursion detected in rules for relation \"" + view.name + "\"");
@@ -183,7 +183,7 @@ QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view) {
   if (parsed.size() != 1 || parsed[0].statement->kind != parser::StatementKind::kSelect) {
     Fail("XX001", "the definition of view \"" + view.name + "\" is not a query");
   }
-  const InsideView inside(binder, view, *definition, RoleWithin(binder, view));
+  const InsideView inside(binder, view, *definition, RoleWithin(binder, view, privileges));
   try {
     QueryPtr query = binder.BindSelect(static_cast<const parser::SelectStmt&>(*parsed[0].statement),
                                        nullptr, false);

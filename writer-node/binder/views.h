@@ -33,7 +33,9 @@ sql::SqlResult<std::unique_ptr<Statement>> BindViewQuery(const catalog::TableDes
                                                          const BindOptions& options);
 
 // Binds the stored query of a view within the binder's statement. Throws BindFailure.
-QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view);
+// `privileges` are those with which the statement uses the view.
+QueryPtr ExpandView(Binder& binder, const catalog::TableDescriptor& view,
+                    uint32_t privileges = kNeedsSelect);
 
 // Binds the stored condition of a policy over a row of its table. Its sub-selects need the
 // privileges of `role`, or of the current role if that is 0. Throws BindFailure.

@@ -1,6 +1,7 @@
 // Describes the objects that all databases share (roles and databases), and access control lists.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -36,6 +37,24 @@ struct DefaultAcl {
   char kind = 'r';  // pg_default_acl.defaclobjtype
   std::vector<AclItem> acl = {};
   friend bool operator==(const DefaultAcl&, const DefaultAcl&) = default;
+};
+
+// Names an object that every database has and that has no descriptor. The OIDs of such objects
+// may change from one release to the next.
+struct SystemObject {
+  enum class Kind : char { kFunction = 'f', kLanguage = 'l', kSchema = 'n', kRelation = 'r' };
+  Kind kind = Kind::kFunction;
+  std::string name = {};       // of a relation: with its schema
+  std::vector<Oid> args = {};  // of a function
+  std::string column = {};
+  friend auto operator<=>(const SystemObject&, const SystemObject&) = default;  // NOLINT
+};
+
+// The privileges on a system object, where they differ from its initial ones.
+struct SystemAcl {
+  SystemObject object = {};
+  std::vector<AclItem> acl = {};
+  friend bool operator==(const SystemAcl&, const SystemAcl&) = default;
 };
 
 // A storage parameter, or a run-time setting of a database.
@@ -97,6 +116,7 @@ struct DatabaseDescriptor {
   std::vector<NamedValue> settings = {};
   std::vector<DefaultAcl> default_acls = {};
   std::string comment = {};
+  std::vector<SystemAcl> system_acls = {};  // ordered by object; needs level 3
   friend bool operator==(const DatabaseDescriptor&, const DatabaseDescriptor&) = default;
 };
 

@@ -24,6 +24,20 @@ void Fields(V& v, DefaultAcl*) {
 }
 
 template <typename V>
+void Fields(V& v, SystemObject*) {
+  v(1, &SystemObject::kind);
+  v(2, &SystemObject::name);
+  v(3, &SystemObject::args);
+  v(4, &SystemObject::column);
+}
+
+template <typename V>
+void Fields(V& v, SystemAcl*) {
+  v(1, &SystemAcl::object);
+  v(2, &SystemAcl::acl);
+}
+
+template <typename V>
 void Fields(V& v, NamedValue*) {
   v(1, &NamedValue::name);
   v(2, &NamedValue::value);
@@ -68,6 +82,7 @@ void Fields(V& v, DatabaseDescriptor*) {
   v(10, &DatabaseDescriptor::settings);
   v(11, &DatabaseDescriptor::default_acls);
   v(12, &DatabaseDescriptor::comment);
+  v(13, &DatabaseDescriptor::system_acls);
 }
 
 template <typename V>

@@ -1,7 +1,9 @@
 #include "writer-node/catalog/index_entries.h"
 
+#include "common/sql/catalog_lookup.h"
 #include "common/sql/io.h"
 #include "common/sql/keywords.h"
+#include "common/sql/long_work.h"
 #include "common/sql/session_context.h"
 #include "writer-node/catalog/exclusion.h"
 #include "writer-node/catalog/inverted_index.h"
@@ -9,10 +11,20 @@
 
 namespace borealis::catalog {
 
+bool HidesRows(const TableDescriptor& table, const sql::EvalContext& eval) {
+  sql::CatalogLookup* const lookup = eval.session != nullptr ? eval.session->Catalog() : nullptr;
+  if (lookup == nullptr) return false;
+  const Oid role = eval.session->CurrentRoleOid();
+  return (table.row_security && lookup->IsSubjectToPolicies(role, table.oid)) ||
+         lookup->HasPrivilege(role, sql::ObjectClass::kRelation, table.oid, 0, 'r', false) == false;
+}
+
 sql::SqlStatus DuplicatedKey(const TableDescriptor& table, const IndexDescriptor& index,
                              const sql::Row& values, const sql::EvalContext& eval) {
   sql::SqlStatus error("23505", "could not create unique index \"" + index.name + "\"");
-  error.set_detail(DescribeIndexValues(table, index, values, eval) + " is duplicated.");
+  error.set_detail(HidesRows(table, eval)
+                       ? "Duplicate keys exist."
+                       : DescribeIndexValues(table, index, values, eval) + " is duplicated.");
   error.mutable_error().schema_name = table.schema;
   error.mutable_error().table_name = table.name;
   error.mutable_error().constraint_name = index.name;
@@ -29,7 +41,10 @@ sql::SqlResult<std::vector<IndexEntry>> EntriesOfValues(const TableCodec& codec,
   if (HasEntries(index)) {
     entries.push_back(codec.EntryOfValues(codec.index(index.id), values, row));
   } else if (IsInverted(index)) {
-    entries = InvertedEntries(codec, index, values, row);
+    const auto compute = [&]() -> sql::SqlResult<std::vector<IndexEntry>> {
+      return InvertedEntries(codec, index, values, row);
+    };
+    SQL_ASSIGN_OR_RETURN(entries, sql::ComputeLong(sql::WeightOf(values), compute));
   } else if (const ExclusionIndex exclusion(codec, index); exclusion.CanConflict(values)) {
     entries.push_back(exclusion.Entry(values, row));
   }
@@ -38,13 +53,15 @@ sql::SqlResult<std::vector<IndexEntry>> EntriesOfValues(const TableCodec& codec,
 }
 
 // Fails with 23P01 if a row that the index holds already conflicts with these values.
-sql::SqlStatus CheckNoRival(txn::Txn* txn, sql::EvalContext* eval, const IndexDescriptor& index,
-                            ExclusionIndex* exclusion, const sql::Row& values) {
+sql::SqlStatus CheckNoRival(txn::Txn* txn, sql::EvalContext* eval, const TableDescriptor& table,
+                            const IndexDescriptor& index, ExclusionIndex* exclusion,
+                            const sql::Row& values) {
   if (!exclusion->CanConflict(values)) return {};
   SQL_ASSIGN_OR_RETURN(const auto rival, exclusion->FindRival(txn, eval, values, false));
   if (!rival) return {};
   sql::SqlStatus error("23P01", "could not create exclusion constraint \"" + index.name + "\"");
   error.mutable_error().constraint_name = index.name;
+  if (HidesRows(table, *eval)) return std::move(error).WithDetail("Key conflicts exist.");
   return std::move(error).WithDetail(exclusion->DescribeConflict(*rival, values, "", *eval));
 }
 
@@ -154,7 +171,8 @@ sql::SqlStatus BuildIndex(txn::Txn* txn, const TableDescriptor& table, const Ind
         seen.Put(key, {});
         SQL_RETURN_IF_BASE_ERROR(seen.Spill());
       }
-      if (exclusion) SQL_RETURN_IF_ERROR(CheckNoRival(txn, eval, index, &*exclusion, *values));
+      if (exclusion)
+        SQL_RETURN_IF_ERROR(CheckNoRival(txn, eval, table, index, &*exclusion, *values));
       SQL_ASSIGN_OR_RETURN(const auto entries, EntriesOfValues(codec, index, *values, row.data()));
       for (const IndexEntry& entry : entries) {
         SQL_RETURN_IF_BASE_ERROR(

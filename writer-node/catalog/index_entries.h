@@ -53,6 +53,8 @@ sql::SqlStatus CheckKeyLength(const IndexDescriptor& index, ByteView key);
 std::string DescribeIndexValues(const TableDescriptor& table, const IndexDescriptor& index,
                                 const sql::Row& values, const sql::EvalContext& eval);
 
+// Returns whether privileges or policies hide some of the table's rows from the current role.
+bool HidesRows(const TableDescriptor& table, const sql::EvalContext& eval);
 // Returns the error 23505 of a unique index that cannot be built.
 sql::SqlStatus DuplicatedKey(const TableDescriptor& table, const IndexDescriptor& index,
                              const sql::Row& values, const sql::EvalContext& eval);

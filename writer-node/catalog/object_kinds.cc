@@ -79,6 +79,7 @@ ObjectReferences KindOf<DatabaseDescriptor>::References(const Descriptor& databa
     references.objects.insert(entry.role);
     AddRolesOfAcl(entry.acl, &references);
   }
+  for (const SystemAcl& entry : database.system_acls) AddRolesOfAcl(entry.acl, &references);
   return references;
 }
 

@@ -55,6 +55,16 @@ bool HasType(const CatalogSnapshot& catalog, Oid type) {
   return type < kFirstUserOid || FindSqlType(catalog, type).has_value();
 }
 
+// Returns a dropped view or routine under a name that no statement can spell. It cannot be left
+// out, because other objects of the past may refer to it.
+template <typename Descriptor>
+Bytes EncodeDisplaced(Descriptor dropped) {
+  constexpr size_t kLongerThanAnyName = 64;
+  dropped.name += " (dropped " + std::to_string(dropped.oid) + ")";
+  dropped.name.resize(std::max(dropped.name.size(), kLongerThanAnyName), ' ');
+  return Encode(dropped);
+}
+
 // A table of the past keeps its name, but a view that has been dropped or renamed gives it up.
 void TakeViews(const CatalogSnapshot& past, const CatalogSnapshot& today, Changes* changes) {
   for (const auto& [id, view] : today.tables()) {
@@ -64,14 +74,15 @@ void TakeViews(const CatalogSnapshot& past, const CatalogSnapshot& today, Change
     if (past.RelationExists(view->schema, view->name)) {
       const TablePtr holder = past.FindTable(view->schema, view->name);
       if (holder == nullptr || !holder->is_view()) continue;
-      if (today.FindTable(holder->id) == nullptr) changes->Put(TableKey(holder->id), std::nullopt);
+      if (today.FindTable(holder->id) == nullptr)
+        changes->Put(TableKey(holder->id), EncodeDisplaced(*holder));
     }
     changes->Put(TableKey(id), Encode(*view));
   }
 }
 
-// A dropped routine stays unless another has its signature, because the past's indexes and domains
-// may name it.
+// A dropped routine keeps its name unless another has its signature, because the past's indexes and
+// domains may name it.
 void TakeRoutines(const CatalogSnapshot& past, const CatalogSnapshot& today, Changes* changes) {
   if (past.routines_digest() == today.routines_digest()) return;
   for (const auto& [oid, routine] : today.routines()) {
@@ -84,7 +95,7 @@ void TakeRoutines(const CatalogSnapshot& past, const CatalogSnapshot& today, Cha
     for (const RoutinePtr& old : past.FindRoutines(routine->name)) {
       if (today.FindRoutineByOid(old->oid) == nullptr && old->schema == routine->schema &&
           old->InputTypes() == routine->InputTypes()) {
-        changes->Put(RoutineKey(old->oid), std::nullopt);
+        changes->Put(RoutineKey(old->oid), EncodeDisplaced(*old));
       }
     }
     changes->Put(RoutineKey(oid), Encode(*routine));
@@ -161,9 +172,9 @@ bool WasDropped(const CatalogSnapshot& catalog, const TableDescriptor& table) {
 }
 
 // An id is never used again, so the descriptor exists up to some version and not after it.
-Result<Oid> LastOwnerOf(txn::TxnManager* txns, const CatalogSnapshot& catalog,
-                        const TableDescriptor& table) {
-  Oid owner = table.owner;
+Result<TableDescriptor> LastDescriptorOf(txn::TxnManager* txns, const CatalogSnapshot& catalog,
+                                         const TableDescriptor& table) {
+  TableDescriptor last = table;
   uint64_t there = catalog.present()->past_version.value();
   for (uint64_t gone = catalog.present()->version.value(); there + 1 < gone;) {
     const uint64_t middle = there + (gone - there) / 2;
@@ -173,10 +184,9 @@ Result<Oid> LastOwnerOf(txn::TxnManager* txns, const CatalogSnapshot& catalog,
     ASSIGN_OR_RETURN(const std::optional<Bytes> row, txn->Get(TableKey(table.id)));
     (row ? there : gone) = middle;
     if (!row) continue;
-    ASSIGN_OR_RETURN(const TableDescriptor later, DecodeTable(*row));
-    owner = later.owner;
+    ASSIGN_OR_RETURN(last, DecodeTable(*row));
   }
-  return owner;
+  return last;
 }
 
 }  // namespace borealis::catalog

@@ -24,8 +24,8 @@ bool IsCurrentView(const CatalogSnapshot& catalog, const TableDescriptor& view);
 bool IsStoredAsToday(const CatalogSnapshot& catalog, const TableDescriptor& table);
 bool WasDropped(const CatalogSnapshot& catalog, const TableDescriptor& table);
 
-// Returns who owned a table when it was dropped. Requires WasDropped(). Reads from the members.
-Result<Oid> LastOwnerOf(txn::TxnManager* txns, const CatalogSnapshot& catalog,
-                        const TableDescriptor& table);
+// Returns the last committed descriptor of a table. Requires WasDropped(). Reads from the members.
+Result<TableDescriptor> LastDescriptorOf(txn::TxnManager* txns, const CatalogSnapshot& catalog,
+                                         const TableDescriptor& table);
 
 }  // namespace borealis::catalog

@@ -4,6 +4,9 @@
 #include <set>
 #include <string>
 
+#include "common/sql/aggregates.h"
+#include "writer-node/catalog/system_objects.h"
+
 namespace borealis::catalog {
 namespace {
 
@@ -16,27 +19,6 @@ void MergeAclItem(std::vector<AclItem>* acl, const AclItem& item) {
     return;
   }
   acl->push_back(item);
-}
-
-// PostgreSQL grants PUBLIC nothing on these system tables. They hold password verifiers, samples
-// of other roles' data, or the server's configuration.
-bool IsSecretSystemTable(std::string_view name) {
-  constexpr std::string_view kSecret[] = {"pg_authid",
-                                          "pg_config",
-                                          "pg_file_settings",
-                                          "pg_hba_file_rules",
-                                          "pg_ident_file_mappings",
-                                          "pg_largeobject",
-                                          "pg_replication_origin_status",
-                                          "pg_shadow",
-                                          "pg_statistic",
-                                          "pg_statistic_ext_data",
-                                          "pg_user_mapping"};
-  return std::ranges::count(kSecret, name) > 0;
-}
-
-bool NeedsStatisticsRole(std::string_view name) {
-  return name == "pg_backend_memory_contexts" || name == "pg_shmem_allocations";
 }
 
 }  // namespace
@@ -137,7 +119,9 @@ std::vector<Oid> RolesOf(const CatalogSnapshot& catalog, Oid role, bool inherite
   for (size_t i = 0; i < roles.size(); ++i) {
     const RolePtr member = catalog.FindRoleByOid(roles[i]);
     if (member == nullptr || (inherited && !member->inherit)) continue;
+    const ptrdiff_t known = std::ssize(roles);
     for (const RoleMembership& membership : member->member_of) add(membership.role);
+    std::sort(roles.begin() + known, roles.end());  // the order decides who is a grant's grantor
     if (member->oid == catalog.database().owner) add(kDatabaseOwnerRoleOid);
   }
   return roles;
@@ -202,11 +186,7 @@ uint32_t RoleAccess::GrantOptions(AclKind kind, const Acl& acl, Oid owner) const
 uint32_t RoleAccess::On(const TableDescriptor& table) const {
   if (superuser_) return AllPrivileges(AclKind::kRelation);
   uint32_t privileges = HasPrivilegesOf(kReadAllDataRoleOid) ? kSelectPrivilege : 0;
-  if (table.is_virtual) {
-    const bool closed = IsSecretSystemTable(table.name) ||
-                        (NeedsStatisticsRole(table.name) && !HasPrivilegesOf(kReadAllStatsRoleOid));
-    return closed ? privileges : kSelectPrivilege;
-  }
+  if (table.is_virtual) return privileges | On(SystemRelation(table));
   // A trigger would see the rows that policies hide.
   if (unrestricted()) {
     if (!table.row_security) return AllPrivileges(AclKind::kRelation);
@@ -219,6 +199,7 @@ uint32_t RoleAccess::On(const TableDescriptor& table) const {
 }
 
 uint32_t RoleAccess::On(const TableDescriptor& table, const ColumnDescriptor& column) const {
+  if (table.is_virtual) return On(table) | On(SystemRelation(table, column.name));
   return On(table) | Granted(AclKind::kColumn, column.acl, table.owner);
 }
 
@@ -235,7 +216,8 @@ uint32_t RoleAccess::On(const SchemaDescriptor& schema) const {
     const bool may_create = (On(catalog_.database()) & kTemporaryPrivilege) != 0;
     return kUsagePrivilege | (may_create ? kCreatePrivilege : 0);
   }
-  const bool usable = schema.oid == kPgCatalogSchemaOid || schema.oid == kInformationSchemaOid ||
+  const bool usable = (IsSystemSchema(schema.oid) &&
+                       !ChangedSystemAcl(catalog_.database(), SystemSchema(schema))) ||
                       HasPrivilegesOf(kReadAllDataRoleOid) || HasPrivilegesOf(kWriteAllDataRoleOid);
   return Granted(AclKind::kSchema, schema.acl, schema.owner) | (usable ? kUsagePrivilege : 0);
 }
@@ -246,6 +228,11 @@ uint32_t RoleAccess::On(const TypeDescriptor& type) const {
 
 uint32_t RoleAccess::On(const RoutineDescriptor& routine) const {
   return superuser_ ? kExecutePrivilege : Granted(AclKind::kFunction, routine.acl, routine.owner);
+}
+
+uint32_t RoleAccess::On(const SystemObject& object) const {
+  if (superuser_) return AllPrivileges(AclKindOf(object));
+  return Granted(AclKindOf(object), SystemAclOf(catalog_.database(), object), kBootstrapRoleOid);
 }
 
 // Policies count in a database that enforces no privileges too: release 0.1 had none to keep.
@@ -296,6 +283,18 @@ sql::SqlStatus RoleAccess::RequireOwnIfTemporary(std::string_view schema,
 sql::SqlStatus RoleAccess::RequireOnTable(const TableDescriptor& table, uint32_t privileges) const {
   if ((On(table) & privileges) == privileges) return {};
   return PermissionDenied(RelationKindName(table.kind), table.name);
+}
+
+sql::SqlStatus RoleAccess::RequireUseOf(const SystemObject& object) const {
+  if (On(object) != 0) {
+    // PostgreSQL implements these two by calling the third.
+    const bool sleeps = object.name == "pg_sleep_for" || object.name == "pg_sleep_until";
+    return sleeps ? RequireUseOf(SystemFunction("pg_sleep", {sql::oid::kFloat8}))
+                  : sql::SqlStatus();
+  }
+  if (object.kind == SystemObject::Kind::kLanguage)
+    return PermissionDenied("language", object.name);
+  return PermissionDenied(sql::IsAggregate(object.name) ? "aggregate" : "function", object.name);
 }
 
 sql::SqlStatus RoleAccess::RequireOnDatabase(uint32_t privileges) const {

@@ -80,6 +80,8 @@ class RoleAccess {
   uint32_t On(const SchemaDescriptor& schema) const;
   uint32_t On(const TypeDescriptor& type) const;
   uint32_t On(const RoutineDescriptor& routine) const;
+  // Holds in an open database too.
+  uint32_t On(const SystemObject& object) const;
   // Returns whether the table's policies restrict the rows that the role sees and changes.
   bool IsSubjectToPolicies(const TableDescriptor& table) const;
   // Works for any database, by that database's own enforce_privileges.
@@ -98,6 +100,8 @@ class RoleAccess {
   // Only a superuser may use the temporary schema of another session. `own` is that of this one.
   sql::SqlStatus RequireOwnIfTemporary(std::string_view schema, std::string_view own) const;
   sql::SqlStatus RequireOnTable(const TableDescriptor& table, uint32_t privileges) const;
+  // Requires EXECUTE on a built-in function, or USAGE on a language.
+  sql::SqlStatus RequireUseOf(const SystemObject& object) const;
   sql::SqlStatus RequireOnDatabase(uint32_t privileges) const;
 
  private:

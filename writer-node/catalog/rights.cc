@@ -10,6 +10,9 @@
 namespace borealis::catalog {
 namespace {
 
+// No role has this OID, so it stands for an author who has the privileges of PUBLIC.
+constexpr Oid kUnknownAuthor = 1;
+
 bool IsOpen(const CatalogSnapshot& catalog) {
   return !catalog.database().enforce_privileges;
 }
@@ -37,7 +40,8 @@ Rights RightsOfInvoker(const CatalogSnapshot& catalog, Rights caller, Oid owner,
                        bool foreign_call) {
   if (!IsOpen(catalog) || HoleIs(Hole::kUnconfinedCode)) return caller;
   if (caller.author == 0 && !Trusts(catalog, caller.role, owner)) caller.author = owner;
-  caller.confined |= foreign_call || caller.author != 0;
+  if (caller.author == 0 && foreign_call) caller.author = kUnknownAuthor;
+  caller.confined |= caller.author != 0;
   return caller;
 }
 

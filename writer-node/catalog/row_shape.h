@@ -19,6 +19,7 @@ class RowShape {
   explicit RowShape(const TableDescriptor& table);
 
   // Fails with XX000 unless the row has a value of the right kind, or null, for each column.
+  // Fails with 54000 if it is sure to be too long.
   sql::SqlStatus Check(const sql::Row& row) const;
 
  private:

@@ -95,7 +95,8 @@ class CatalogSnapshot {
   // Returns the routines of that name in all schemas.
   std::vector<RoutinePtr> FindRoutines(std::string_view name) const;
   RoutinePtr FindRoutineByOid(Oid oid) const;
-  // Changes whenever a routine of the database is added, changed or removed.
+  // Changes whenever a routine of the database is added, changed or removed, and whenever the
+  // privileges on a system object do.
   uint64_t routines_digest() const;
   ExtensionPtr FindExtension(std::string_view name) const;
   ExtensionPtr FindExtensionByOid(Oid oid) const;

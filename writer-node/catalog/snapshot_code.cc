@@ -51,7 +51,8 @@ const SharedMap<Oid, ExtensionPtr>& CatalogSnapshot::extensions() const {
 }
 
 uint64_t CatalogSnapshot::routines_digest() const {
-  return contents_->routines_digest;
+  const uint64_t* const of_system = cluster_->system_acl_digests.Find(database().oid);
+  return contents_->routines_digest ^ (of_system != nullptr ? *of_system : 0);
 }
 
 std::vector<Oid> ObjectsUsedBy(const RoutineDescriptor& routine) {

@@ -235,6 +235,13 @@ Status ClusterContents::Apply(const CatalogSnapshot::Change& change) {
   } else if (table == kDatabasesTable) {
     ASSIGN_OR_RETURN(const DatabasePtr database, DecodeRow(value, DecodeDatabase));
     PutOrErase(&databases, id, database);
+    // The checks of domains are bound once for each link, with the privileges of that time.
+    const bool has_acls = database != nullptr && !database->system_acls.empty();
+    if (has_acls || system_acl_digests.Find(id) != nullptr) {
+      stale_links[id].all = true;
+      system_acl_digests.Erase(id);
+    }
+    if (has_acls) system_acl_digests.Put(id, std::hash<ByteView>()(value.value_or(ByteView())));
   } else {
     PutOrErase(&statistics, TableId(id), value ? std::make_shared<const Bytes>(*value) : nullptr);
   }

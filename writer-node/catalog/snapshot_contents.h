@@ -58,6 +58,7 @@ struct ClusterContents {
   Present present;  // without a catalog, unless this is one for reading the past
   SharedMap<Oid, RolePtr> roles;
   SharedMap<Oid, DatabasePtr> databases;
+  SharedMap<Oid, uint64_t> system_acl_digests;  // of the rows of the databases that have such ACLs
   SharedMap<Oid, std::shared_ptr<const DatabaseContents>> contents;
   SharedMap<TableId, StatisticsPtr> statistics;
   // The database of each table, sequence, type and collation by the key of its row, which is all

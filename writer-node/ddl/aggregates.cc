@@ -5,6 +5,7 @@
 #include "common/sql/io.h"
 #include "writer-node/binder/bind_ddl.h"
 #include "writer-node/binder/routines.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/ddl/code.h"
 
 namespace borealis::ddl {
@@ -17,6 +18,8 @@ SqlResult<binder::ResolvedSupportFunction> FindStep(const Context& c,
   SQL_ASSIGN_OR_RETURN(binder::ResolvedSupportFunction found,
                        binder::FindSupportFunction(name, args, c.options()));
   const catalog::RoutinePtr routine = c.catalog().FindRoutineByOid(found.oid);
+  if (const auto builtin = catalog::SystemFunction(found.oid))
+    SQL_RETURN_IF_ERROR(c.access().RequireUseOf(*builtin));
   if (routine == nullptr) return found;
   if (routine->kind != RoutineKind::kFunction)
     return SqlStatus("42883", "function " + parser::NameText(name) + " does not exist");

@@ -372,6 +372,7 @@ SqlStatus RunCommands(Context& c, const Relation& relation,
     originals = catalog::DescendantsOf(c.catalog(), *relation.table);
   originals.insert(originals.begin(), relation.table);
   for (const AlterCommand* command : commands) {
+    SQL_RETURN_IF_ERROR(c.CheckCancel());
     SQL_RETURN_IF_ERROR(RunCommand(c, relation, *command));
     if (!retypes.empty() && command == retypes.front()) {
       SQL_RETURN_IF_ERROR(RunRetypes(c, originals, retypes));

@@ -19,6 +19,7 @@ using parser::ConstraintKind;
 
 SqlStatus AddCheck(Context& c, TableDescriptor* table, const ConstraintDef& definition,
                    bool is_new) {
+  SQL_RETURN_IF_ERROR(c.CheckCancel());
   SQL_ASSIGN_OR_RETURN(StoredExpr stored,
                        StoreExpr(c, *definition.expr, {RowExprUse::kCheck, table}));
   ConstraintDescriptor check;
@@ -43,6 +44,7 @@ SqlStatus AddCheck(Context& c, TableDescriptor* table, const ConstraintDef& defi
 // Returns the index that a PRIMARY KEY or UNIQUE clause asks for.
 SqlResult<IndexDescriptor> DescribeKeyIndex(Context& c, const TableDescriptor& table,
                                             const ConstraintClause& clause) {
+  SQL_RETURN_IF_ERROR(c.CheckCancel());
   const ConstraintDef& definition = *clause.definition;
   IndexDescriptor index;
   index.name = definition.name;

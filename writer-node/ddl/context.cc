@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/sql/io.h"
+#include "common/sql/session_context.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/ddl/code_services.h"
 #include "writer-node/executor/deferred.h"
@@ -105,6 +106,10 @@ binder::BindOptions Context::StoredOptions() const {
   stored.stored_text = true;
   stored.text = {};
   return stored;
+}
+
+SqlStatus Context::CheckCancel() {
+  return eval_.session != nullptr ? eval_.session->CheckCancel() : SqlStatus();
 }
 
 void Context::Notice(std::string sqlstate, std::string message, std::string detail) {

@@ -93,6 +93,9 @@ class Context {
   // Makes CREATE SCHEMA's elements go to the new schema and belong to its owner.
   void EnterSchema(const SchemaDescriptor& schema);
 
+  // Lets other connections run, and fails if the statement is cancelled or has too much memory.
+  // Call it for each item of a list that the statement has.
+  SqlStatus CheckCancel();
   void Notice(std::string sqlstate, std::string message, std::string detail = "");
   // Gives an error the position of a byte offset in the statement.
   SqlStatus At(int location, SqlStatus error) const;

@@ -87,6 +87,7 @@ class DomainEditor {
   }
 
   SqlStatus AddDomainCheck(const parser::ConstraintDef& definition) {
+    SQL_RETURN_IF_ERROR(c_.CheckCancel());
     if (definition.kind != ConstraintKind::kCheck) {
       const char* kind = definition.kind == ConstraintKind::kUnique       ? "unique"
                          : definition.kind == ConstraintKind::kPrimaryKey ? "primary key"

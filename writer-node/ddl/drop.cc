@@ -31,9 +31,14 @@ SqlStatus RequiredBy(const Context& c, const std::string& what, const Object& ow
 Found FindRelationToDrop(Context& c, const parser::RelationName& name, ObjectKind kind) {
   const auto may_drop = [&](const Relation& found) -> SqlStatus {
     if (found.kind() != kind) return UseOtherDrop(found, kind);
-    // Unlike altering a view, dropping it gives no rights.
+    // Unlike altering a view, dropping it gives no rights. A schema's owner may drop all in it.
     const bool shared_view = kind == ObjectKind::kView && c.access().unrestricted();
-    SQL_RETURN_IF_ERROR(shared_view ? c.RequireUserTable(*found.table) : c.RequireOwner(found));
+    const SchemaDescriptor& schema = *c.catalog().FindSchema(found.schema());
+    if (!shared_view && (schema.temporary_of || !c.access().HasPrivilegesOf(schema.owner))) {
+      SQL_RETURN_IF_ERROR(c.RequireOwner(found));
+    } else if (found.table != nullptr) {
+      SQL_RETURN_IF_ERROR(c.RequireUserTable(*found.table));
+    }
     if (kind != ObjectKind::kTable || !found.table->is_partition()) return {};
     // Queries lock the parent before its partition.
     return c.Lock(*c.catalog().FindTable(found.table->parents[0]), LockKind::kAccessExclusive);

@@ -154,6 +154,7 @@ SqlStatus LockReferenced(Context& c, const ConstraintDescriptor& key, LockKind m
 
 SqlStatus AddForeignKey(Context& c, TableDescriptor* table, const ConstraintClause& clause,
                         bool is_new) {
+  SQL_RETURN_IF_ERROR(c.CheckCancel());
   const parser::ConstraintDef& definition = *clause.definition;
   ConstraintDescriptor key;
   key.type = ConstraintType::kForeignKey;

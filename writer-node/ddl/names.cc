@@ -1,5 +1,7 @@
 #include "writer-node/ddl/names.h"
 
+#include "common/env/give_way.h"
+
 namespace borealis::ddl {
 namespace {
 
@@ -33,6 +35,7 @@ std::string ChooseName(std::string_view table, const std::vector<std::string>& c
   for (const std::string& column : columns) middle += (middle.empty() ? "" : "_") + column;
   std::string name = JoinName(table, middle, std::string(label));
   for (int i = 1; taken(name); ++i) {
+    env::GiveWay();
     name = JoinName(table, middle, std::string(label) + std::to_string(i));
   }
   return name;

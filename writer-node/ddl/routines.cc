@@ -6,6 +6,7 @@
 
 #include "common/sql/session_context.h"
 #include "writer-node/catalog/sql_types.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/expressions.h"
 #include "writer-node/ddl/names.h"
@@ -313,6 +314,7 @@ SqlStatus ApplyRoutineOptions(Context& c, const parser::RoutineOptions& options,
   routine->cost = static_cast<float>(options.cost.value_or(routine->cost));
   routine->rows = static_cast<float>(options.rows.value_or(routine->rows));
   for (const std::unique_ptr<parser::SetStmt>& clause : options.settings) {
+    SQL_RETURN_IF_ERROR(c.CheckCancel());
     const std::string name = SettingSpelling(clause->name);
     std::erase_if(routine->settings, [&](const catalog::NamedValue& old) {
       return clause->what == parser::SetKind::kResetAll || old.name == name;
@@ -337,6 +339,7 @@ SqlStatus CreateRoutine(Context& c, const parser::CreateRoutineStmt& statement) 
   const bool aggregate = routine.kind == RoutineKind::kAggregate;
   SQL_ASSIGN_OR_RETURN(routine.language,
                        aggregate ? catalog::kInternalLanguageOid : LanguageOf(c, statement));
+  SQL_RETURN_IF_ERROR(c.access().RequireUseOf(catalog::SystemLanguage(routine.language)));
   routine.source = statement.source.value_or("aggregate_dummy");
   routine.standard_body = statement.standard_body;
   SQL_RETURN_IF_ERROR(DefineSignature(c, statement, &routine));

@@ -105,8 +105,9 @@ class ForeignKeyValidator {
   }
 
   SqlStatus Missing(const sql::Row& row) const {
-    return Violation(DescribeKey(table_, key_.columns, row) + " is not present in table " +
-                     Quoted(parent_.name) + ".");
+    const bool hidden = catalog::HidesRows(table_, *c_.eval());
+    return Violation((hidden ? "Key" : DescribeKey(table_, key_.columns, row)) +
+                     " is not present in table " + Quoted(parent_.name) + ".");
   }
 
   // Returns the index that would have the values; null if no partition would.
@@ -202,6 +203,9 @@ SqlStatus ForEachRow(Context& c, const TableDescriptor& table, const RowVisitor&
 
 SqlStatus ForEachRowAs(Context& c, Oid owner, const TableDescriptor& table,
                        const RowVisitor& visit) {
+  // An open database lets others add a check to the table's parent, or to a domain that it uses.
+  if (table.row_security && !c.catalog().database().enforce_privileges)
+    SQL_RETURN_IF_ERROR(c.RequireTrueOwner(table));
   return c.RunAsOwner(owner, [&] { return ForEachRow(c, table, visit); });
 }
 
@@ -317,7 +321,9 @@ SqlStatus RowLoader::Add(sql::Row row) {
     const std::vector<ColumnId>& columns = table_.ConstraintOf(table_.primary.id)->columns;
     return AboutTable(
         SqlStatus("23505", "could not create unique index " + Quoted(table_.primary.name))
-            .WithDetail(DescribeKey(table_, columns, row) + " is duplicated."),
+            .WithDetail(catalog::HidesRows(table_, *c_.eval())
+                            ? "Duplicate keys exist."
+                            : DescribeKey(table_, columns, row) + " is duplicated."),
         table_, table_.primary.name);
   }
   // Nobody else can see the index, so the write needs neither a row lock nor a check.

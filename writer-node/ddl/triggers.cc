@@ -7,6 +7,7 @@
 #include "writer-node/binder/bind_triggers.h"
 #include "writer-node/binder/routines.h"
 #include "writer-node/catalog/inheritance.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/constraints.h"
@@ -92,6 +93,8 @@ SqlResult<Oid> FindTriggerFunction(const Context& c, const parser::QualifiedName
   const catalog::RoutinePtr routine = c.catalog().FindRoutineByOid(found.oid);
   if (routine != nullptr && (c.access().On(*routine) & catalog::kExecutePrivilege) == 0)
     return catalog::PermissionDenied("function", parser::NameText(name));
+  if (const auto builtin = catalog::SystemFunction(found.oid))
+    SQL_RETURN_IF_ERROR(c.access().RequireUseOf(*builtin));
   if (found.result.oid != sql::oid::kTrigger)
     return SqlStatus("42P17", "function " + parser::NameText(name) + " must return type trigger");
   return found.oid;

@@ -7,6 +7,7 @@
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/executor/state.h"
+#include "writer-node/spill/temp_file.h"
 
 namespace borealis::executor {
 
@@ -199,6 +200,7 @@ sql::SqlStatus FromTxn(const Status& status, const txn::Txn& txn,
       break;
   }
   if (status.code() == Code::kConflict) return Serialization(status, txn, snapshot, reader);
+  if (spill::IsOverQuota(status)) return {"53400", status.message()};
   return sql::FromStatus(status);
 }
 

@@ -39,8 +39,9 @@ SqlStatus ConstraintError(std::string_view sqlstate, std::string message,
 bool MayShowValues(const ExecState& state, const catalog::TableDescriptor& table) {
   sql::SessionContext* session = state.context.session;
   if (session == nullptr || session->Catalog() == nullptr) return true;
-  // The row may have come through a table above, whose policies hide it or some of its values.
+  // The row may have come through a table above, whose privileges or policies hide some of it.
   for (const catalog::TablePtr& above : catalog::AncestorsOf(*state.context.snapshot, table)) {
+    if (above->id == state.plan.changed && !MayShowValues(state, *above)) return false;
     if (above->row_security &&
         session->Catalog()->IsSubjectToPolicies(session->CurrentRoleOid(), above->oid))
       return false;

@@ -121,6 +121,12 @@ SqlStatus DmlOp::CheckPolicies(binder::PolicyCheck::Moment moment, const Row& ro
 }
 
 SqlResult<bool> DmlOp::Prepare(PlacedChange* change, bool may_move) {
+  SQL_ASSIGN_OR_RETURN(const bool wanted, PrepareForTable(change, may_move));
+  if (wanted) SQL_RETURN_IF_ERROR(CheckViews(*change));
+  return wanted;
+}
+
+SqlResult<bool> DmlOp::PrepareForTable(PlacedChange* change, bool may_move) {
   SQL_ASSIGN_OR_RETURN(const bool wanted, targets_.BeforeRow(change, may_move));
   if (!wanted || change->to == nullptr) return wanted;
   // A policy's error comes before that of a constraint, but it may read generated columns.
@@ -131,11 +137,18 @@ SqlResult<bool> DmlOp::Prepare(PlacedChange* change, bool may_move) {
   const Row& row = change->to->AsNamed(change->rows.after, &buffer);
   SQL_RETURN_IF_ERROR(CheckPolicies(change->from == nullptr ? kInsert : kUpdate, row));
   SQL_RETURN_IF_ERROR(completed);
+  return true;
+}
+
+SqlStatus DmlOp::CheckViews(const PlacedChange& change) {
+  if (node_.view_checks.empty() || change.to == nullptr) return {};
+  Row buffer;
+  const Row& row = change.to->AsNamed(change.rows.after, &buffer);
   for (const auto& [view, condition] : node_.view_checks) {
     SQL_ASSIGN_OR_RETURN(const bool shown, state_->Passes(condition, row));
     if (!shown) return CheckOptionViolation(*state_, table(), view, row);
   }
-  return true;
+  return {};
 }
 
 SqlStatus DmlOp::Return(const PlacedChange& change, const Row& input, uint32_t xmax) {

@@ -34,6 +34,9 @@ class DmlOp : public Operator {
   // Fires BEFORE ROW and INSTEAD OF triggers, then completes and checks the new row, if there is
   // one. Returns false if the row is to be skipped.
   SqlResult<bool> Prepare(PlacedChange* change, bool may_move = true);
+  // Does the same without the check options of views, which CheckViews() applies.
+  SqlResult<bool> PrepareForTable(PlacedChange* change, bool may_move = true);
+  SqlStatus CheckViews(const PlacedChange& change);
   // `row` is one of the named table.
   SqlStatus CheckPolicies(binder::PolicyCheck::Moment moment, const Row& row);
   // Counts a changed row, and keeps what RETURNING says of it. `xmax` is that of an upserted row.

@@ -95,7 +95,9 @@ class InsertOp final : public DmlOp, public RowInserter {
     }
     SQL_ASSIGN_OR_RETURN(PlacedChange change, targets_.PlaceNew(std::move(unplaced_)));
     unplaced_.clear();
-    SQL_ASSIGN_OR_RETURN(const bool kept, Prepare(&change));
+    // A row that meets a conflict is not inserted, so no view has to show it.
+    const bool resolves = insert_.on_conflict != planner::ConflictAction::kError;
+    SQL_ASSIGN_OR_RETURN(const bool kept, resolves ? PrepareForTable(&change) : Prepare(&change));
     if (!kept) return PlacedChange();
     return change;
   }
@@ -253,7 +255,10 @@ class InsertOp final : public DmlOp, public RowInserter {
       return {};
     }));
     if (found.skips) return {};
-    if (found.existing.empty()) return Write(change, input, found.all_free);
+    if (found.existing.empty()) {
+      SQL_RETURN_IF_ERROR(CheckViews(change));
+      return Write(change, input, found.all_free);
+    }
     return UpdateExisting(change.to, std::move(found.existing), change.rows.after, input);
   }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "writer-node/executor/yielding_sort.h"
+
 namespace borealis::executor {
 namespace {
 
@@ -130,8 +132,7 @@ SqlStatus AppendKeyRanges(ExecState* state, const catalog::IndexCodec& index,
 
 void NormalizeKeyRanges(std::vector<KeyRange>* ranges) {
   if (ranges->size() < 2) return;
-  std::sort(ranges->begin(), ranges->end(),
-            [](const KeyRange& a, const KeyRange& b) { return a.start < b.start; });
+  YieldingSort(ranges, [](const KeyRange& a, const KeyRange& b) { return a.start < b.start; });
   std::vector<KeyRange> joined;
   for (KeyRange& range : *ranges) {
     if (joined.empty() || joined.back().end < range.start) {

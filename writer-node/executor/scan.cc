@@ -7,6 +7,7 @@
 #include "writer-node/executor/point_keys.h"
 #include "writer-node/executor/postings.h"
 #include "writer-node/executor/range_scan.h"
+#include "writer-node/executor/yielding_sort.h"
 
 namespace borealis::executor {
 
@@ -264,7 +265,7 @@ SqlResult<std::vector<Bytes>> PointKeys(ExecState* state, const planner::PointGe
   }
   // Rows are locked in the order in which they are found: IN (1, 2) and IN (2, 1) must not wait for
   // each other.
-  std::sort(keys.begin(), keys.end());
+  YieldingSort(&keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   return keys;
 }

@@ -10,6 +10,9 @@
 #include "writer-node/executor/published_changes.h"
 
 namespace borealis::executor {
+
+// One row may have millions of entries in an inverted index.
+constexpr size_t kEntriesWrittenAtOnce = 256;
 namespace {
 
 txn::AccessKind AccessKindOf(const catalog::IndexEntry& entry) {
@@ -113,9 +116,11 @@ SqlStatus TableWriter::PrepareTerms(size_t index, const RowChange& change, Step*
     return !std::ranges::binary_search(entries, entry.key, {}, &catalog::IndexEntry::key);
   };
   for (const catalog::IndexEntry& entry : before) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
     if (lacks(after, entry)) step->entries.push_back({index, entry, std::nullopt});
   }
   for (const catalog::IndexEntry& entry : after) {
+    SQL_RETURN_IF_ERROR(state_->CheckCancel());
     if (lacks(before, entry)) step->entries.push_back({index, std::nullopt, entry});
   }
   return {};
@@ -189,6 +194,7 @@ SqlStatus TableWriter::RemoveOldKeys(const Step& step) {
   }
   for (const EntryChange& entry : step.entries) {
     if (!entry.before || !entry.moves()) continue;
+    if (step.entries.size() > kEntriesWrittenAtOnce) SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_RETURN_IF_ERROR(
         changes_.Write(entry.before->key, std::nullopt, AccessKindOf(*entry.before)));
   }
@@ -250,6 +256,7 @@ SqlStatus TableWriter::WriteNewKeys(const RowChange& change, Step* step) {
       changes_.Write(step->new_key, codec_.EncodeRow(change.after.data()), step->kind));
   for (EntryChange& entry : step->entries) {
     if (!entry.after) continue;
+    if (step->entries.size() > kEntriesWrittenAtOnce) SQL_RETURN_IF_ERROR(state_->CheckCancel());
     SQL_RETURN_IF_ERROR(changes_.Write(entry.after->key, std::move(entry.after->value),
                                        AccessKindOf(*entry.after)));
     const catalog::IndexDescriptor& index = table().secondary[entry.index];

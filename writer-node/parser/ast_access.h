@@ -72,6 +72,7 @@ enum class TargetKind : uint8_t {
   kTrigger,
   kPolicy,
   kPublication,
+  kLanguage,  // only in GRANT and REVOKE
 };
 
 // The argument types that select one of the routines of a name. Without them it must be the only

@@ -158,7 +158,8 @@ ObjectRef ToObjectRef(::ObjectType type, const ::Node* node, std::string_view co
 PrivilegeChange ToPrivilegeChange(const ::GrantStmt* node) {
   PrivilegeChange out;
   out.grant = node->is_grant;
-  out.target = ToTargetKind(node->objtype, "GRANT or REVOKE on");
+  out.target = node->objtype == OBJECT_LANGUAGE ? TargetKind::kLanguage
+                                                : ToTargetKind(node->objtype, "GRANT or REVOKE on");
   ForEach<::AccessPriv>(node->privileges, [&](const ::AccessPriv* privilege) {
     out.privileges.push_back({Text(privilege->priv_name), ConvertStrings(privilege->cols)});
   });

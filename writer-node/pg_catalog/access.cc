@@ -1,4 +1,5 @@
 // Roles, databases and schemas, with their settings and privileges.
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
@@ -9,9 +10,11 @@ constexpr Oid kGlobalTablespaceOid = 1664;
 constexpr std::string_view kHiddenPassword = "********";
 
 // Fails the read unless the user may see password verifiers.
-bool RequireSuperuser(RowMaker& rows, const std::string& relation) {
-  if (!rows.IsSuperuser()) rows.Fail({"42501", "permission denied for " + relation});
-  return rows.IsSuperuser();
+bool RequireSelect(RowMaker& rows, const std::string& kind) {
+  const Oid relation = FindVirtualTable("pg_catalog", rows.table_name())->oid;
+  if (rows.IsSuperuser() || rows.Holds(sql::ObjectClass::kRelation, relation, "r", -1)) return true;
+  rows.Fail(PermissionDenied(kind, rows.table_name()));
+  return false;
 }
 
 std::vector<NamedValue> SettingsIn(const RoleDescriptor& role, Oid database) {
@@ -25,7 +28,7 @@ std::vector<NamedValue> SettingsIn(const RoleDescriptor& role, Oid database) {
 // Serves pg_authid and pg_roles.
 void PgRoles(RowMaker& rows) {
   const bool secret = rows.table_name() == "pg_authid";
-  if (secret && !RequireSuperuser(rows, "table pg_authid")) return;
+  if (secret && !RequireSelect(rows, "table")) return;
   for (const auto& [oid, role] : rows.catalog().roles()) {
     if (rows.Skips("oid", oid) || rows.Skips("rolname", role->name)) continue;
     rows.Add().Int("oid", oid).Str("rolname", role->name).Bool("rolsuper", role->superuser);
@@ -41,7 +44,7 @@ void PgRoles(RowMaker& rows) {
 // Serves pg_shadow and pg_user.
 void PgUser(RowMaker& rows) {
   const bool secret = rows.table_name() == "pg_shadow";
-  if (secret && !RequireSuperuser(rows, "view pg_shadow")) return;
+  if (secret && !RequireSelect(rows, "view")) return;
   for (const auto& [oid, role] : rows.catalog().roles()) {
     if (!role->can_login || rows.Skips("usename", role->name)) continue;
     rows.Add().Str("usename", role->name).Int("usesysid", oid).Bool("usesuper", role->superuser);
@@ -120,13 +123,23 @@ void PgDefaultAcl(RowMaker& rows) {
   }
 }
 
-// Lists the privileges that the system schemas start with, so that pg_dump leaves them out.
+// Lists the privileges that system objects start with, so that pg_dump writes only the changes.
 void PgInitPrivs(RowMaker& rows) {
+  const DatabaseDescriptor& database = rows.catalog().database();
+  for (const TablePtr& table : VirtualTables()) {
+    if (!ChangedSystemAcl(database, SystemRelation(*table))) continue;
+    rows.Add()
+        .Int("objoid", table->oid)
+        .Int("classoid", static_cast<Oid>(sql::ObjectClass::kRelation));
+    rows.Char("privtype", 'i').Privileges("initprivs", InitialSystemAcl(SystemRelation(*table)));
+  }
   for (const Oid oid : {kPgCatalogSchemaOid, kInformationSchemaOid}) {
     const SchemaDescriptor* schema = rows.catalog().FindSchemaByOid(oid);
     if (schema == nullptr || !schema->acl) continue;
     rows.Add().Int("objoid", oid).Int("classoid", static_cast<Oid>(sql::ObjectClass::kSchema));
-    rows.Char("privtype", 'i').Privileges("initprivs", schema->acl);
+    const bool closed = ChangedSystemAcl(database, SystemSchema(*schema)).has_value();
+    rows.Char("privtype", 'i')
+        .Privileges("initprivs", closed ? InitialSystemAcl(SystemSchema(*schema)) : schema->acl);
   }
 }
 

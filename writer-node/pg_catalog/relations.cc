@@ -3,6 +3,7 @@
 
 #include "common/sql/session_context.h"
 #include "writer-node/catalog/inheritance.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/pg_catalog/row_maker.h"
 
 namespace borealis::catalog {
@@ -33,7 +34,11 @@ void SetTableClass(RowMaker& rows, const TableDescriptor& table, char kind) {
   rows.Bool("relispopulated", table.view.populated);
   if (table.has_storage() && !table.is_virtual) rows.Char("relreplident", table.replica_identity);
   rows.Options("reloptions", table.options);
-  if (kind != 'c') rows.Privileges("relacl", table.acl);
+  if (table.is_virtual) {
+    rows.Privileges("relacl", ChangedSystemAcl(rows.catalog().database(), SystemRelation(table)));
+  } else if (kind != 'c') {
+    rows.Privileges("relacl", table.acl);
+  }
 }
 
 void PgClass(RowMaker& rows) {
@@ -95,6 +100,9 @@ void AddTableAttributes(RowMaker& rows, const TableDescriptor& table) {
   for (const ColumnDescriptor& column : VisibleColumns(table)) {
     add_dropped();
     AddAttribute(rows, table.oid, column, number++);
+    if (const DatabaseDescriptor& database = rows.catalog().database();
+        table.is_virtual && !database.system_acls.empty())
+      rows.Privileges("attacl", ChangedSystemAcl(database, SystemRelation(table, column.name)));
     const int parents = InheritCount(rows.catalog(), table, column);
     rows.Int("attinhcount", parents).Bool("attislocal", column.local || parents == 0);
   }

@@ -2,6 +2,7 @@
 #include "common/sql/aggregates.h"
 #include "common/sql/functions.h"
 #include "common/sql/type_functions.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/pg_catalog/code.h"
 #include "writer-node/pg_catalog/row_maker.h"
 
@@ -18,6 +19,9 @@ bool AddProcedure(RowMaker& rows, Oid oid, std::string_view name,
   rows.Set("procost", sql::Datum::Double(1)).Char("prokind", 'f').Bool("proisstrict", true);
   rows.Char("provolatile", 'i').Char("proparallel", 's').Int("prorettype", result);
   rows.Count("pronargs", args.size()).Ints("proargtypes", {args.begin(), args.end()});
+  const DatabaseDescriptor& database = rows.catalog().database();
+  if (!database.system_acls.empty())
+    rows.Privileges("proacl", ChangedSystemAcl(database, SystemFunction(name, args)));
   return true;
 }
 
@@ -88,18 +92,23 @@ void PgCast(RowMaker& rows) {
 }
 
 void PgLanguage(RowMaker& rows) {
+  const auto acl = [&rows](Oid language) {
+    return ChangedSystemAcl(rows.catalog().database(), SystemLanguage(language));
+  };
   rows.Add().Int("oid", kInternalLanguageOid).Str("lanname", "internal");
   rows.Int("lanowner", kBootstrapRoleOid);
   rows.Add()
       .Int("oid", kSqlLanguageOid)
       .Str("lanname", "sql")
       .Int("lanowner", kBootstrapRoleOid)
+      .Privileges("lanacl", acl(kSqlLanguageOid))
       .Bool("lanpltrusted", true);
   rows.Add()
       .Int("oid", kPlpgsqlLanguageOid)
       .Str("lanname", "plpgsql")
       .Int("lanowner", kBootstrapRoleOid)
       .Bool("lanpltrusted", true)
+      .Privileges("lanacl", acl(kPlpgsqlLanguageOid))
       .Bool("lanispl", true);
 }
 

@@ -86,7 +86,12 @@ SqlResult<Prepared*> Frame::Plan(const Sql& sql) {
   if (prepared->epoch != epoch_) {
     ProgramVariables variables(instance_, sql, values_, &prepared->records, site_.trigger);
     SQL_ASSIGN_OR_RETURN(prepared->plan, host_.Plan(*prepared->query, variables));
-    prepared->simple = SimpleExpression(*prepared->plan);
+    // Only the checks of a query know whether the code is confined.
+    const planner::Plan& plan = *prepared->plan;
+    const bool checked = sql.statement->kind == parser::StatementKind::kSelect &&
+                         !plan.privileges.empty() &&
+                         (plan.code.policies_catalog != 0 || host_.rights().confined);
+    prepared->simple = checked ? nullptr : SimpleExpression(plan);
     prepared->epoch = epoch_;
     prepared->pure_epoch = IsPure(*prepared) && prepared->records.empty() ? epoch_ : 0;
   }

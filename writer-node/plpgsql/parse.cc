@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "common/sql/functions.h"
+#include "common/sql/long_work.h"
+#include "writer-node/parser/parse_size.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/plpgsql/conditions.h"
 #include "writer-node/plpgsql/parser_impl.h"
@@ -33,7 +35,7 @@ std::optional<FoundName> FindVariable(const Program& program, int last,
   return std::nullopt;
 }
 
-sql::SqlResult<std::shared_ptr<const Program>> ParseRoutine(
+static sql::SqlResult<std::shared_ptr<const Program>> ParseAtOnce(
     const catalog::RoutineDescriptor& routine) {
   auto program = std::make_shared<Program>();
   Parser parser(routine, program.get());
@@ -49,6 +51,12 @@ sql::SqlResult<std::shared_ptr<const Program>> ParseRoutine(
     return std::move(failure.status);
   }
   return std::shared_ptr<const Program>(std::move(program));
+}
+
+sql::SqlResult<std::shared_ptr<const Program>> ParseRoutine(
+    const catalog::RoutineDescriptor& routine) {
+  if (routine.source.size() < parser::kLongTextBytes) return ParseAtOnce(routine);
+  return sql::ComputeLong(sql::kLongWeight, [&] { return ParseAtOnce(routine); });
 }
 
 void Parser::AddName(std::string text, int variable) {

@@ -7,6 +7,7 @@
 #include "writer-node/binder/routines.h"
 #include "writer-node/catalog/past.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/plpgsql/builtin_triggers.h"
 #include "writer-node/plpgsql/frame.h"
@@ -274,6 +275,8 @@ SqlStatus Runtime::RunBlock(const std::string& language, const std::string& sour
   if (language == "sql")
     return {"0A000", "language \"sql\" does not support inline code execution"};
   if (language != "plpgsql") return sql::FeatureNotSupported("language \"" + language + "\"");
+  SQL_RETURN_IF_ERROR(catalog::RoleAccess(*host_->Catalog(), host_->rights())
+                          .RequireUseOf(catalog::SystemLanguage(catalog::kPlpgsqlLanguageOid)));
   auto routine = std::make_shared<catalog::RoutineDescriptor>();
   routine->name = "inline_code_block";
   routine->language = catalog::kPlpgsqlLanguageOid;

@@ -4,6 +4,7 @@
 
 #include "common/env/loop_lock.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/session.h"
 
@@ -154,10 +155,11 @@ void Session::ConnectClusterViews() {
 sql::SqlStatus SessionFunctions::ResetStatementStatistics(uint32_t role, uint32_t database,
                                                           int64_t query_id) {
   env::HoldLoopLock();
-  if (!catalog::RoleAccess(*session_.runner.StatementCatalog(), session_.role.rights())
-           .superuser()) {
-    return catalog::PermissionDenied("function", "pg_stat_statements_reset");
-  }
+  const catalog::SystemObject function = catalog::SystemFunction(
+      "pg_stat_statements_reset", {sql::oid::kOid, sql::oid::kOid, sql::oid::kInt8});
+  SQL_RETURN_IF_ERROR(
+      catalog::RoleAccess(*session_.runner.StatementCatalog(), session_.role.rights())
+          .RequireUseOf(function));
   SQL_RETURN_IF_BASE_ERROR(manager_->cluster().ResetStatements({role, database, query_id}));
   return {};
 }

@@ -168,8 +168,7 @@ bool PlanStands(const planner::Plan& plan, const catalog::CatalogSnapshot& catal
            binder::FindNamedObject(catalog, {schema->name, "pg_catalog"}, name.type, name.text) ==
                name.oid;
   };
-  if (plan.code.routines_digest != 0 && plan.code.routines_digest != catalog.routines_digest())
-    return false;
+  if (plan.code.routines_digest != catalog.routines_digest()) return false;
   // Which policies apply follows from the roles as well as from the table.
   if (plan.code.policies_catalog != 0 && plan.code.policies_catalog != catalog.number())
     return false;

@@ -14,7 +14,8 @@ namespace {
 // its privileges are checked as the plan runs.
 bool RestsOnCatalog(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog) {
   return !plan.dependencies.empty() || !plan.types.empty() || plan.code.routines_digest != 0 ||
-         (!plan.names.empty() && catalog.database().enforce_privileges);
+         ((!plan.names.empty() || plan.code.names_function) &&
+          catalog.database().enforce_privileges);
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 // Implements PREPARE, EXECUTE and DEALLOCATE.
+#include "writer-node/catalog/privileges.h"
 #include "writer-node/session/utility.h"
 
 namespace borealis::session {
@@ -11,6 +12,22 @@ sql::SqlResult<PreparedPtr> FindForExecute(const SessionParts& session, std::str
     return sql::FeatureNotSupported("EXECUTE of a utility statement");
   }
   return prepared;
+}
+
+// PostgreSQL checks this much when it parses a statement, and the rest when it runs.
+sql::SqlStatus CheckMayPrepare(const SessionParts& session, const planner::Plan& plan) {
+  if (!plan.code.restricted_table.empty() && *session.settings.Show("row_security") == "off") {
+    return {"42501", "query would be affected by row-level security policy for table \"" +
+                         plan.code.restricted_table + "\""};
+  }
+  const catalog::SnapshotPtr catalog = session.runner.LookupCatalog();
+  const catalog::RoleAccess access(*catalog, session.runner.current_role());
+  for (const binder::RequiredPrivilege& required : plan.privileges) {
+    const catalog::TablePtr table = catalog->FindTableByOid(required.object);
+    if (required.role == 0 && table != nullptr && !table->is_virtual)
+      SQL_RETURN_IF_ERROR(access.RequireOnSchema(table->schema_oid, catalog::kUsagePrivilege));
+  }
+  return {};
 }
 
 }  // namespace
@@ -33,6 +50,7 @@ sql::SqlStatus RunPrepare(const UtilityCall& call, const parser::PrepareStmt& st
   }
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan,
                        call.session.runner.PlanForDescribe(&prepared.query, nullptr));
+  SQL_RETURN_IF_ERROR(CheckMayPrepare(call.session, *plan));
   prepared.param_types = ParamTypes(*plan);
   prepared.result_types = ResultTypes(*plan);
   return call.session.prepared.Add(stmt.name, std::move(prepared));

@@ -167,10 +167,7 @@ sql::SqlStatus SequenceValues::SetVal(uint32_t oid, int64_t value, bool is_calle
   }));
   if (block_.txn() != nullptr) block_.txn()->NoteSequenceSet();
   cache_.Forget(sequence->id);
-  if (is_called) {
-    drawn_.values[oid] = value;
-    drawn_.last_sequence = oid;
-  }
+  if (is_called) drawn_.values[oid] = value;
   return {};
 }
 

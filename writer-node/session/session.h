@@ -69,7 +69,11 @@ class Session final : private StatementRunner {
   const PlanScope& ScopeFor(const catalog::CatalogSnapshot& snapshot) override;
   SqlStatus CheckPrivileges(const planner::Plan& plan,
                             const catalog::CatalogSnapshot& snapshot) override;
-  // Does the same for the query's plan, once for each catalog and role.
+  void AuditInnerPlan(const planner::Plan& plan,
+                      const catalog::CatalogSnapshot& snapshot) override {
+    audit_.LogInnerPlan(plan, snapshot);
+  }
+  // Does what CheckPrivileges() does for the query's plan, once for each catalog and role.
   SqlStatus CheckQueryPrivileges(Query* query, const planner::Plan& plan,
                                  const catalog::CatalogSnapshot& snapshot);
 

@@ -72,6 +72,11 @@ Settings::Settings() : values_(SettingDefinitions().size()) {
 void Settings::Store(size_t index, State state) {
   Value& value = values_[index];
   value.current = std::move(state);
+  // An assigned string keeps its capacity, so RESET would free nothing.
+  constexpr size_t kBytesKept = 256;
+  for (std::string* text : {&value.current.text, &value.session.text}) {
+    if (text->capacity() > kBytesKept + 2 * text->size()) text->shrink_to_fit();
+  }
   if (value.definition == nullptr) return;
   may_have_changes_ = may_have_changes_ || value.definition->report;
   const std::string& text = value.current.text;
@@ -188,6 +193,11 @@ SqlResult<size_t> Settings::IndexToChange(std::string_view name) {
 SqlResult<Settings::State> Settings::Read(const SettingDefinition* definition,
                                           std::string_view text) const {
   if (definition == nullptr) return State{std::string(text), 0};
+  constexpr size_t kValueBytesMax = 1u << 20;  // each is parsed on the loop, some many times
+  if (text.size() > kValueBytesMax) {
+    return SqlStatus("54000", "the value for parameter \"" + std::string(definition->name) +
+                                  "\" is longer than 1 MiB");
+  }
   if (definition->id == SettingId::kDateStyle) {
     const auto reset = sql::ParseDateStyle(values_[PositionOf(SettingId::kDateStyle)].reset.text);
     SQL_ASSIGN_OR_RETURN(const sql::DateStyle style,

@@ -58,6 +58,9 @@ class StatementContext {
   // Fails with 42501 unless the current role may run the plan.
   virtual sql::SqlStatus CheckPrivileges(const planner::Plan& plan,
                                          const catalog::CatalogSnapshot& snapshot) = 0;
+  // Writes the audit log's entries for a plan that a built-in function runs.
+  virtual void AuditInnerPlan(const planner::Plan& plan,
+                              const catalog::CatalogSnapshot& snapshot) = 0;
 
   void Notice(std::string sqlstate, std::string message, std::string detail = "");
   void Warn(std::string sqlstate, std::string message, std::string detail = "");

@@ -17,6 +17,7 @@
 #include "writer-node/binder/view_target.h"
 #include "writer-node/catalog/partition_text.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/pg_catalog/reader.h"
 #include "writer-node/sql_printer/code_definitions.h"
@@ -138,14 +139,18 @@ std::string RealSchemaName(sql::SessionContext& session, const std::string& sche
   return schema;
 }
 
-std::optional<uint32_t> RelationPrivileges(const catalog::RoleAccess& access,
+std::optional<uint32_t> RelationPrivileges(const catalog::DatabaseDescriptor& database,
+                                           const catalog::RoleAccess& access,
                                            const catalog::RelationEntry& relation, int column,
                                            bool grant_option) {
   if (const catalog::SequenceDescriptor* sequence = relation.sequence) {
     if (!grant_option) return access.On(*sequence);
     return access.GrantOptions(catalog::AclKind::kSequence, sequence->acl, sequence->owner);
   }
-  const catalog::TableDescriptor& table = *relation.table;
+  std::optional<catalog::TableDescriptor> of_system;
+  if (relation.table->is_virtual && !database.system_acls.empty())
+    of_system = catalog::WithSystemAcls(database, *relation.table);
+  const catalog::TableDescriptor& table = of_system ? *of_system : *relation.table;
   uint32_t held = grant_option
                       ? access.GrantOptions(catalog::AclKind::kRelation, table.acl, table.owner)
                       : access.On(table);
@@ -168,12 +173,21 @@ std::optional<uint32_t> ObjectPrivileges(const catalog::CatalogSnapshot& catalog
     return grant_option ? access.GrantOptions(acl_kind, object.acl, object.owner)
                         : access.On(object);
   };
-  if (kind == ObjectClass::kSchema) {
+  const auto on_system = [&](const catalog::SystemObject& object) {
+    return grant_option ? access.GrantOptions(catalog::AclKindOf(object),
+                                              catalog::SystemAclOf(catalog.database(), object),
+                                              catalog::kBootstrapRoleOid)
+                        : access.On(object);
+  };
+  if (kind == ObjectClass::kLanguage) {
+    if (BuiltinName(kind, oid)) return on_system(catalog::SystemLanguage(oid));
+  } else if (kind == ObjectClass::kSchema) {
     if (const auto* schema = catalog.FindSchemaByOid(oid))
       return on(*schema, catalog::AclKind::kSchema);
   } else if (kind == ObjectClass::kFunction) {
     if (const auto routine = catalog.FindRoutineByOid(oid))
       return on(*routine, catalog::AclKind::kFunction);
+    if (const auto builtin = catalog::SystemFunction(oid)) return on_system(*builtin);
   } else if (kind == ObjectClass::kDatabase) {
     if (const auto found = catalog.FindDatabaseByOid(oid))
       return on(*found, catalog::AclKind::kDatabase);
@@ -456,7 +470,7 @@ std::optional<bool> SnapshotLookup::HasPrivilege(uint32_t role, ObjectClass kind
   if (kind != ObjectClass::kRelation) {
     held = ObjectPrivileges(*catalog, access, kind, oid, grant_option);
   } else if (const auto relation = catalog::FindRelationEntry(*catalog, oid)) {
-    held = RelationPrivileges(access, *relation, column, grant_option);
+    held = RelationPrivileges(catalog->database(), access, *relation, column, grant_option);
   }
   if (!held) return std::nullopt;
   return (*held & sql::PrivilegeMask({&privilege, 1})) != 0;

@@ -15,7 +15,8 @@ SqlStatus GetDefinition(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   if (a[0].kind() == DatumKind::kInt) {
     object = OidOf(a[0]);
   } else {
-    SQL_ASSIGN_OR_RETURN(object, RequireRelation(*catalog, a[0].string_value()));
+    SQL_ASSIGN_OR_RETURN(object, RequireRelation(*catalog, call.context.session->CurrentRoleOid(),
+                                                 a[0].string_value()));
   }
   // The last argument is `pretty`, or a view's wrap column, which implies it.
   const bool pretty = n > 1 && (a[n - 1].kind() == DatumKind::kInt || a[n - 1].bool_value());
@@ -60,7 +61,9 @@ SqlStatus FormatTypeBody(CallInfo& call, const Datum* a, size_t n, Datum* out) {
 
 SqlStatus SerialSequence(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   SQL_CATALOG_OR_RETURN(catalog);
-  SQL_ASSIGN_OR_RETURN(const uint32_t table, RequireRelation(*catalog, a[0].string_value()));
+  SQL_ASSIGN_OR_RETURN(
+      const uint32_t table,
+      RequireRelation(*catalog, call.context.session->CurrentRoleOid(), a[0].string_value()));
   SQL_ASSIGN_OR_RETURN(const int column, RequireColumn(*catalog, table, a[1].string_value()));
   SQL_ASSIGN_OR_RETURN(const auto name,
                        catalog->Definition(DefinitionKind::kOwnedSequence, table, column, false));

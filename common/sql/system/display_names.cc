@@ -11,8 +11,14 @@ constexpr TypeOid kFirstCreatedTypeOid = 10000;
 
 }  // namespace
 
-SqlResult<uint32_t> RequireRelation(CatalogLookup& catalog, std::string_view text) {
+SqlResult<uint32_t> RequireRelation(CatalogLookup& catalog, uint32_t role, std::string_view text) {
   SQL_ASSIGN_OR_RETURN(const std::vector<std::string> parts, SplitQualifiedName(text));
+  if (parts.size() > 1) {
+    const std::string& name = parts[parts.size() - 2];
+    const std::optional<uint32_t> schema = catalog.Find(ObjectClass::kSchema, {name});
+    if (schema && catalog.HasPrivilege(role, ObjectClass::kSchema, *schema, 0, 'U', false) == false)
+      return SqlStatus("42501", "permission denied for schema " + name);
+  }
   if (const auto found = catalog.Find(ObjectClass::kRelation, parts)) return *found;
   if (parts.size() == 2 && !catalog.Find(ObjectClass::kSchema, {parts[0]})) {
     return SqlStatus("3F000", "schema \"" + parts[0] + "\" does not exist");

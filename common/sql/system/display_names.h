@@ -9,8 +9,8 @@
 
 namespace borealis::sql {
 
-// Resolves the text of a relation's name. Fails with 42602, 3F000 or 42P01.
-SqlResult<uint32_t> RequireRelation(CatalogLookup& catalog, std::string_view text);
+// Resolves the text of a relation's name for a role. Fails with 42602, 3F000, 42501 or 42P01.
+SqlResult<uint32_t> RequireRelation(CatalogLookup& catalog, uint32_t role, std::string_view text);
 
 // Returns the quoted name, with its schema unless the search path finds it.
 std::string DisplayName(const ObjectName& name);

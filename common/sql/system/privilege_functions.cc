@@ -86,7 +86,8 @@ SqlResult<uint32_t> InquiredObject(CallInfo& call, CatalogLookup& catalog, const
                                    const Datum& object) {
   if (object.kind() == DatumKind::kInt) return OidOf(object);
   const std::string name(object.string_value());
-  if (inquiry.kind == ObjectClass::kRelation) return RequireRelation(catalog, name);
+  if (inquiry.kind == ObjectClass::kRelation)
+    return RequireRelation(catalog, call.context.session->CurrentRoleOid(), name);
   if (inquiry.kind == ObjectClass::kType || inquiry.kind == ObjectClass::kFunction) {
     const TypeOid type = inquiry.kind == ObjectClass::kType ? oid::kRegtype : oid::kRegprocedure;
     SQL_ASSIGN_OR_RETURN(const Datum found, TextInput(Type{type}, name, IoOf(call.context)));

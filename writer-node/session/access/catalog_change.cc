@@ -199,6 +199,8 @@ SqlResult<CatalogObject> CatalogChange::FindObject(parser::TargetKind kind,
         return CatalogObject{*publication};
       }
       return SqlStatus("42704", "publication " + InQuotes(name.back()) + " does not exist");
+    case TargetKind::kLanguage:
+      return sql::FeatureNotSupported("this statement on a language");
     case TargetKind::kRole:
       break;
   }

@@ -164,6 +164,7 @@ SqlStatus CreateDatabase(CatalogChange& change, const parser::DatabaseStmt& stmt
   database.collate = source->collate;
   database.ctype = source->ctype;
   database.default_acls = source->default_acls;
+  database.system_acls = source->system_acls;
   SQL_RETURN_IF_ERROR(ApplyLocale(stmt, &database));
   SQL_RETURN_IF_ERROR(RequireFreeDatabaseName(change, stmt.name));
   // What was granted on the template's schema public is copied with it.

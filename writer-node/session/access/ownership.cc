@@ -1,6 +1,7 @@
 // Implements OWNER TO, REASSIGN OWNED and DROP OWNED, and finds what depends on a role.
 #include <algorithm>
 
+#include "writer-node/catalog/system_objects.h"
 #include "writer-node/session/access/acl_editor.h"
 #include "writer-node/session/access/catalog_change.h"
 #include "writer-node/session/ddl.h"
@@ -122,6 +123,12 @@ SqlStatus RevokeEverything(CatalogChange& change, CatalogObject& object, Oid rol
     for (catalog::DefaultAcl& entry : database->default_acls) {
       AclEditor(*snapshot, entry.role, &entry.acl).RemoveRole(role);
     }
+    for (catalog::SystemAcl entry : snapshot->database().system_acls) {
+      entry.acl = catalog::SystemAclOf(*database, entry.object);
+      if (!NamesRole(entry.acl, role)) continue;
+      AclEditor(*snapshot, catalog::kBootstrapRoleOid, &entry.acl).RemoveRole(role);
+      catalog::SetSystemAcl(entry.object, std::move(entry.acl), database);
+    }
     std::erase_if(database->default_acls, [role](const catalog::DefaultAcl& entry) {
       const auto kind = static_cast<catalog::AclKind>(entry.kind);
       return entry.role == role ||
@@ -156,6 +163,15 @@ SqlResult<std::vector<std::string>> DependentsIn(const catalog::CatalogSnapshot&
     DescribeDependent(object, role, &lines);
     return SqlStatus();
   }));
+  for (const catalog::SystemAcl& entry : snapshot.database().system_acls) {
+    using enum catalog::SystemObject::Kind;
+    const auto kind = entry.object.kind;
+    const std::string noun = kind == kFunction   ? "function"
+                             : kind == kLanguage ? "language"
+                                                 : "table";
+    if (NamesRole(entry.acl, role))
+      lines.push_back("privileges for " + noun + " " + entry.object.name);
+  }
   for (const catalog::DefaultAcl& entry : snapshot.database().default_acls) {
     if (entry.role != role && !NamesRole(entry.acl, role)) continue;
     const catalog::RolePtr creator = snapshot.FindRoleByOid(entry.role);

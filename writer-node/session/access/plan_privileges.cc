@@ -6,6 +6,7 @@
 #include "writer-node/catalog/past.h"
 #include "writer-node/catalog/planted_hole.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/catalog/system_objects.h"
 
 namespace borealis::session {
 namespace {
@@ -41,6 +42,9 @@ class PrivilegeCheck {
       if (!routine->acl || (access_.On(*routine) & catalog::kExecutePrivilege) != 0) return {};
       return catalog::ExecuteDenied(*routine);
     }
+    if (required_.privileges == binder::kNeedsExecute) {
+      if (const auto builtin = catalog::SystemFunction(oid)) return access_.RequireUseOf(*builtin);
+    }
     if (required_.privileges == 0 && snapshot_.FindSchemaByOid(oid) != nullptr)
       return OnSchema(oid);
     const catalog::SequencePtr sequence = snapshot_.FindSequenceByOid(oid);
@@ -60,7 +64,9 @@ class PrivilegeCheck {
   }
 
   SqlStatus OnTable(const catalog::TableDescriptor& table) const {
-    SQL_RETURN_IF_ERROR(OnSchema(table.schema_oid));
+    // pg_catalog is searched without USAGE. The binder lists it where a statement names it.
+    if (table.schema_oid != catalog::kPgCatalogSchemaOid)
+      SQL_RETURN_IF_ERROR(OnSchema(table.schema_oid));
     const uint32_t missing = required_.privileges & ~access_.On(table);
     if (missing == 0) return {};
     const auto allows = [&](const catalog::ColumnDescriptor& column) {
@@ -84,10 +90,11 @@ class PrivilegeCheck {
     const catalog::TablePtr today = snapshot_.present()->catalog->FindTable(table.id);
     if (today == nullptr) {
       if (catalog::HoleIs(catalog::Hole::kDroppedTableReadable)) return {};
-      if (access_.superuser() || (access_.unrestricted() && !table.row_security)) return {};
-      SQL_ASSIGN_OR_RETURN_BASE(const catalog::Oid owner,
-                                catalog::LastOwnerOf(txns_, snapshot_, table));
-      if (access_.HasPrivilegesOf(owner)) return {};
+      if (access_.superuser()) return {};
+      SQL_ASSIGN_OR_RETURN_BASE(const catalog::TableDescriptor last,
+                                catalog::LastDescriptorOf(txns_, snapshot_, table));
+      const bool shared = access_.unrestricted() && !table.row_security && !last.row_security;
+      if (shared || access_.HasPrivilegesOf(last.owner)) return {};
       return DeniedFor(table).WithDetail("Only its last owner can read a dropped table.");
     }
     SQL_RETURN_IF_ERROR(OnTable(*today));
@@ -112,6 +119,9 @@ SqlStatus CheckConfined(const planner::Plan& plan, const catalog::CatalogSnapsho
     const catalog::RoutinePtr routine = snapshot.FindRoutineByOid(required.object);
     if (routine != nullptr && !catalog::MayExecute(snapshot, rights, *routine))
       return catalog::ExecuteDenied(*routine);
+    if (routine != nullptr || required.privileges != binder::kNeedsExecute) continue;
+    if (const auto builtin = catalog::SystemFunction(required.object))
+      SQL_RETURN_IF_ERROR(access.RequireUseOf(*builtin));
   }
   return {};
 }

@@ -101,6 +101,11 @@ void AuditLog::LogCopy(const Query& query, const planner::Plan& plan,
         query.own_text.empty() ? std::string_view(query.text) : query.own_text, nullptr);
 }
 
+void AuditLog::LogInnerPlan(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog) {
+  if (Enabled())
+    Write(EntriesOfPlan(plan, catalog, plan.read_only ? "SELECT" : "BACKTRACK"), "", nullptr);
+}
+
 void AuditLog::LogUtility(const Portal& portal) {
   const parser::Statement& statement = *portal.query->statement;
   // Hooks that check a new password get it as a constant.

@@ -30,6 +30,8 @@ class AuditLog {
   // Does the same for COPY.
   void LogCopy(const Query& query, const planner::Plan& plan,
                const catalog::CatalogSnapshot& catalog, std::optional<size_t>* start);
+  // Does the same for a plan that a built-in function runs, which has no text of a user.
+  void LogInnerPlan(const planner::Plan& plan, const catalog::CatalogSnapshot& catalog);
   // Logs any other statement, whether or not it is going to be permitted.
   void LogUtility(const Portal& portal);
   // Logs the call of a user's function or procedure. May be called without the loop lock.

@@ -165,6 +165,7 @@ class Restorer {
     SQL_ASSIGN_OR_RETURN(auto bound, binder::Bind(*statements.at(0).statement, options));
     SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan, planner::MakePlan(std::move(bound)));
     SQL_RETURN_IF_ERROR(context_.CheckPrivileges(*plan, *catalog_));
+    if (!plan->read_only) context_.AuditInnerPlan(*plan, *catalog_);
     executor::ExecContext execution = context_.MakeExecContext(catalog_, nullptr, false);
     execution.begun = true;
     execution.extra_float_digits = 1;  // with fewer digits, different numbers have one image

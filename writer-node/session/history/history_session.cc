@@ -175,6 +175,7 @@ sql::SqlResult<sql::TableFunctionRowsPtr> HistorySession::RowsAsOf(const sql::Ty
   SQL_ASSIGN_OR_RETURN(const planner::PlanRef plan,
                        PlanFor(query.get(), past.catalog, scope, kWithoutLocks));
   SQL_RETURN_IF_ERROR(context_.CheckPrivileges(*plan, *past.catalog));
+  context_.AuditInnerPlan(*plan, *past.catalog);
   executor::ExecContext execution = context_.MakeExecContext(past.catalog, nullptr, false);
   execution.txn = past.txn.get();
   SQL_ASSIGN_OR_RETURN(auto run, executor::Execution::Start(plan, execution));
