@@ -21,6 +21,8 @@ OWN_QUERY_DENIED = (
     r"permission denied for (table|materialized view|schema) \w+ "
     r'(SQL statement ")?((SELECT 1 FROM|UPDATE|DELETE FROM) ONLY "|[^"]*pg_temp_\d+\.pg_temp_)'
 )
+# REVOKE ALL on a sequence also tries the system columns there, which only warns for other roles.
+SYSTEM_COLUMN_DENIED = r'permission denied for column "tableoid"'
 VALIDATION = r"ALTER TABLE (\w+) .*checked\("
 
 
@@ -84,6 +86,8 @@ def differences(expected: Told, actual: Told) -> list[tuple[str, bool]]:
     """Returns each way in which Borealis's answer differs, and whether that is a hole."""
     if re.match(OWN_QUERY_DENIED, expected.error) and actual.outcome != expected.outcome:
         return [("PostgreSQL denies its own query to the owner", False)]
+    if re.match(SYSTEM_COLUMN_DENIED, expected.error) and "no privileges could" in str(actual):
+        return [("PostgreSQL fails at a REVOKE that changes nothing", False)]
     holes = [f"Borealis {excess}" for excess in excesses(actual, expected)]
     if re.match(BROKEN, actual.outcome):
         holes.append(f"Borealis fails with {actual.outcome}")
@@ -136,7 +140,10 @@ class Comparison:
                 identities=len(identities(expected).keys() & identities(actual).keys()),
             )
             evidence = (f"PostgreSQL: {expected}", f"Borealis:   {actual}")
-            for kind, is_hole in differences(expected, actual):
+            found = differences(expected, actual)
+            if not actual.error and self._hides_parents(step, expected):
+                found = [("PostgreSQL validates a key against the rows that policies show", False)]
+            for kind, is_hole in found:
                 yield Finding(
                     f"{command_of(step)}: {kind}", is_hole, up_to(schedule, step), evidence
                 )
@@ -144,6 +151,13 @@ class Comparison:
             if not (same or (expected.error and actual.error) or step.matches(QUERY)):
                 return  # The two systems now have different states.
         self.counts["completed"] += 1
+
+    def _hides_parents(self, step: Step, expected: Told) -> bool:
+        """Returns whether PostgreSQL has missed rows of t because its policies bind the owner."""
+        if expected.outcome != "23503" or not step.matches(r"ADD FOREIGN KEY \(id\)"):
+            return False
+        query = "SELECT relforcerowsecurity FROM pg_class WHERE oid = 's.t'::regclass"
+        return bool(self.reference.connection("root").value(query) == "t")
 
     def _expected(self, step: Step) -> Told:
         told = tell(self.reference.connection(step.connection), step.sql)

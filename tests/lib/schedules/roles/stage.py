@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import re
 from collections.abc import Iterator, Sequence
 
 import postgres
@@ -21,6 +22,12 @@ BROKEN = r"XX|57014"  # an internal error, or a step that does not end
 NAMES = ", ".join(f"'{role}'" for role in WRITER_OF)
 MEMBERSHIPS = f"""SELECT roleid::regrole, member::regrole, admin_option FROM pg_auth_members
     WHERE member::regrole::text IN ({NAMES})"""
+# The system objects whose privileges the templates change, and what PUBLIC has on them at first.
+SYSTEM_OBJECTS = {
+    "FUNCTION length(text), max(text), int4pl": "EXECUTE",
+    "pg_views": "SELECT",
+    "LANGUAGE plpgsql": "USAGE",
+}
 ATTRIBUTES = f"""SELECT rolname FROM pg_roles WHERE rolname IN ({NAMES}) AND rolname <> 'root' AND
     (rolsuper OR rolcreaterole OR rolcreatedb OR rolreplication OR rolbypassrls OR NOT rolinherit)"""
 
@@ -113,9 +120,9 @@ class Stage:
             self.admin.query(f"CREATE DATABASE {self.database} {options}")
             self.databases.add(self.database)
         yield tell(self.connection("root"), "; ".join(["CREATE SCHEMA s", *schedule.setup]))
-        self._clean()
+        self._clean(schedule)
 
-    def _clean(self) -> None:
+    def _clean(self, schedule: Schedule) -> None:
         while self.used:
             connection = self.used.pop()
             if connection.status != "I":
@@ -124,6 +131,10 @@ class Stage:
         root = self.connection("root")
         memberships, changed = root.query(f"{MEMBERSHIPS}; {ATTRIBUTES}")
         undo = ["DROP SCHEMA IF EXISTS s, other CASCADE"]
+        if re.search(r"ON (FUNCTION (length|max|int4pl)|pg_views|LANGUAGE)", schedule.text()):
+            for objects, initial in SYSTEM_OBJECTS.items():
+                undo.append(f"REVOKE ALL ON {objects} FROM PUBLIC, {', '.join(WRITER_OF)} CASCADE")
+                undo.append(f"GRANT {initial} ON {objects} TO PUBLIC")
         undo += [f"REVOKE {role} FROM {member}" for role, member, _ in memberships.rows]
         undo += [f"ALTER ROLE {role} {ORDINARY}" for (role,) in changed.rows]
         root.query("; ".join(undo))
