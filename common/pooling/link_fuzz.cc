@@ -1,5 +1,6 @@
 // The frames and notes that a proxy and a writer exchange.
 #include "common/base/check.h"
+#include "common/pooling/census.h"
 #include "common/pooling/link.h"
 #include "common/pooling/notes.h"
 #include "common/testing/fuzz/fuzz.h"
@@ -15,6 +16,10 @@ void FuzzOne(ByteView input) {
     const Bytes again = pooling::EncodeWriterLoad(*load);
     BOREALIS_CHECK(pooling::EncodeWriterLoad(*pooling::DecodeWriterLoad(again)) == again);
   }
+  if (input.size() == 2 * sizeof(uint32_t))
+    BOREALIS_CHECK(pooling::EncodeCensusQuestion(pooling::DecodeCensusQuestion(input)) == input);
+  std::set<uint64_t> keys;
+  pooling::AddCensusAnswer(input, &keys);
   (void)pooling::DecodeNote(input).ok();
 }
 
@@ -36,6 +41,7 @@ std::vector<Bytes> FuzzSeeds() {
   add(pooling::Progress{.messages_read = 3, .block = 1, .pin = "advisory locks"});
   add(pooling::Intent{{Incarnation(2), 7}, false, "answer"});
   add(pooling::Admission{10, 5});
+  seeds.push_back(pooling::EncodeCensusQuestion({10, 0}));
   return seeds;
 }
 
