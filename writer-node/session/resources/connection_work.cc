@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "common/env/fiber.h"
 #include "common/env/give_way.h"
 #include "common/env/loop_lock.h"
 #include "common/sql/sqlstate.h"
@@ -42,6 +43,16 @@ sql::SqlStatus CheckStatementCount(const Usage& usage, int64_t limit, const std:
   if (limit < 0 || usage.statements < limit) return {};
   return sql::SqlStatus("53400", "too many statements of this " + tenant + " are running")
       .WithDetail("borealis." + tenant + "_statement_limit is " + std::to_string(limit) + ".");
+}
+
+// Waits until all that has been disposed of so far is freed, which happens in order.
+void AwaitDisposal(SharedResources* shared) {
+  env::HoldLoopLock();
+  env::Loop& loop = env::CurrentFiberLoop();
+  env::FiberEvent freed(loop);
+  const auto notify = [&](void*) { loop.Post([&freed] { freed.Notify(); }); };
+  shared->Dispose(std::shared_ptr<void>(nullptr, notify));
+  freed.WaitUncancellable();
 }
 
 // Has the limits that were in force when its file was created.
@@ -154,6 +165,8 @@ Status ConnectionWork::CheckMemory(size_t more_bytes) {
 
 // The last message may still have been held when the connection became idle, and this one is now.
 sql::SqlStatus ConnectionWork::CheckKeptMemory(const parser::Statement& statement) {
+  // Another thread may still be freeing what the previous statement has left.
+  if (std::min(idle_bytes_, HeldBytes()) > workspace_.memory_limit() / 16) AwaitDisposal(&shared_);
   const size_t kept = std::min(idle_bytes_, HeldBytes());
   if (kept < kBlamedBytesMin || FreesResources(statement)) return {};
   const size_t kept_max = workspace_.memory_limit() / 8 * 3;
