@@ -8,6 +8,7 @@
 #include "common/sql/error.h"
 #include "writer-node/binder/bound.h"
 #include "writer-node/planner/plan.h"
+#include "writer-node/planner/plan_switches.h"
 
 namespace borealis::planner {
 
@@ -20,6 +21,9 @@ struct PlannerOptions {
   std::function<TableStats(const catalog::TableDescriptor&)> stats;
   // Called for each step of the work. It may yield, and its error ends the planning. May be empty.
   std::function<sql::SqlStatus()> check_cancel = {};
+  PlanSwitches enable = {};
+  // The configured size of the buffer pool. Reads of a table that cannot fit cost round trips.
+  double pool_bytes = 1 << 30;
 };
 
 // Errors: 0A000, 54001.
