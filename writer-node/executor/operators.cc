@@ -105,6 +105,7 @@ OperatorPtr BuildByKind(ExecState* state, const planner::PlanNode& node) {
       return MakeOperator(state, static_cast<const planner::NestedLoop&>(node));
     case NodeKind::kLookupJoin:
       return MakeOperator(state, static_cast<const planner::LookupJoin&>(node));
+    case NodeKind::kMergeJoin:
     case NodeKind::kHashJoin:
       return MakeOperator(state, static_cast<const planner::HashJoin&>(node));
     case NodeKind::kAggregate:

@@ -232,9 +232,22 @@ class Describer {
     Condition("Join Filter", join.condition, input_);
   }
 
+  void DescribeMergeJoin(const MergeJoin& join) {
+    JoinType("Merge", "Merge Join");
+    Texts parts;
+    for (size_t i = 0; i < join.left_keys.size(); ++i) {
+      const size_t right = join.left->columns.size() + static_cast<size_t>(join.right_keys[i].slot);
+      parts.push_back("(" + input_[static_cast<size_t>(join.left_keys[i].slot)] + " = " +
+                      input_[right] + ")");
+    }
+    Detail("Merge Cond", Joined(parts, " AND "));
+    Condition("Join Filter", join.condition, input_);
+  }
+
   void DescribeAggregate(const Aggregate& aggregate) {
-    Type("Aggregate", aggregate.plain ? "Aggregate" : "HashAggregate");
-    Identity("Strategy", aggregate.plain ? "Plain" : "Hashed");
+    const std::string grouped = aggregate.sorted ? "GroupAggregate" : "HashAggregate";
+    Type("Aggregate", aggregate.plain ? "Aggregate" : grouped);
+    Identity("Strategy", aggregate.plain ? "Plain" : aggregate.sorted ? "Sorted" : "Hashed");
     const Texts keys = ExprTexts(aggregate.keys, input_);
     if (aggregate.sets.size() == 1) return List("Group Key", keys);
     Texts sets;
@@ -339,6 +352,8 @@ class Describer {
         return DescribeLookupJoin(As<LookupJoin>());
       case NodeKind::kHashJoin:
         return DescribeHashJoin(As<HashJoin>());
+      case NodeKind::kMergeJoin:
+        return DescribeMergeJoin(As<MergeJoin>());
       case NodeKind::kAggregate:
         return DescribeAggregate(As<Aggregate>());
       case NodeKind::kDistinct:

@@ -16,6 +16,8 @@ struct NodeProfile {
   uint64_t rows = 0;       // of all loops, as are the times
   int64_t startup_us = 0;  // until the first row
   int64_t total_us = 0;
+  uint64_t rows_read = 0;      // rows and index entries that storage has handed to the node
+  uint64_t hashed_loops = 0;   // of a lookup join: those in which it switched to a hash table
   uint64_t member_pieces = 0;  // of a parallel scan
   uint64_t local_pieces = 0;
 };

@@ -58,8 +58,9 @@ struct SortKey {
 struct Sort final : UnaryNode {
   Sort() : UnaryNode(NodeKind::kSort) {}
   std::vector<SortKey> keys;
-  ExprPtr limit;   // over parameters; null: all
-  ExprPtr offset;  // over parameters; null: 0
+  size_t presorted = 0;  // the child's rows are in the order of so many first keys already
+  ExprPtr limit;         // over parameters; null: all
+  ExprPtr offset;        // over parameters; null: 0
 };
 
 // A NULL limit is none; a negative one is 2201W, a negative offset 2201X.
@@ -83,7 +84,7 @@ struct AggregateCall {
 
 // Groups the rows by each set of keys. Yields the keys (NULL where not in the set), the calls'
 // results, then the GROUPING masks. An empty set has exactly one group, also of no input. NULLs are
-// one group. Order unspecified.
+// one group. Order unspecified, unless `sorted` is set.
 struct Aggregate final : UnaryNode {
   Aggregate() : UnaryNode(NodeKind::kAggregate) {}
   std::vector<ExprPtr> keys;
@@ -92,6 +93,9 @@ struct Aggregate final : UnaryNode {
   std::vector<AggregateCall> calls;
   std::vector<std::vector<int>> groupings;
   bool plain = false;
+  // There is one set, and the rows of each group are adjacent. Groups then keep their order, and
+  // the input is read only a little ahead of the group that is asked for.
+  bool sorted = false;
 };
 
 // The first row of each group of equal values in `slots` (empty: all columns).
@@ -127,11 +131,13 @@ struct LockRows final : UnaryNode {
 enum class JoinKind : uint8_t { kInner, kLeft, kRight, kFull, kSemi, kAnti };
 
 // Semi and anti joins yield the left row; the others left and right (NULLs for the absent side).
+// With `output`, a join yields only those slots of that row.
 struct JoinNode : PlanNode {
   using PlanNode::PlanNode;
   JoinKind join = JoinKind::kInner;
   PlanPtr left;
-  ExprPtr condition;  // beside the keys, over left and right; null: true
+  ExprPtr condition;                       // beside the keys, over left and right; null: true
+  std::optional<std::vector<int>> output;  // ascending; may be empty
 };
 
 // For each left row: sets `bindings`, opens the right side again. kInner, kLeft, kSemi, kAnti.
@@ -148,7 +154,11 @@ struct LookupJoin final : JoinNode, TableAccess {
   LookupJoin() : JoinNode(NodeKind::kLookupJoin) {}
   IndexId index;
   std::vector<ExprPtr> keys;
-  bool unique = false;  // at most one row for each key
+  bool unique = false;      // at most one row for each key
+  bool index_only = false;  // as that of an IndexScan
+  // After so many left rows, reading the whole table into a hash table costs less than going on
+  // with look-ups. The left order is kept then too. 0: never.
+  double hash_after_rows = 0;
 };
 
 // Builds a hash table of the right side. Keys are equal by the types' equality; NULLs match
@@ -164,6 +174,16 @@ struct HashJoin final : JoinNode {
   bool keeps_order = false;  // of the left side; it then cannot spill
 };
 
+// Both sides come in the order of their keys, and the left order is kept. NULLs match nothing.
+// kInner, kLeft, kSemi, kAnti.
+struct MergeJoin final : JoinNode {
+  MergeJoin() : JoinNode(NodeKind::kMergeJoin) {}
+  PlanPtr right;
+  std::vector<SortKey> left_keys;    // of the left row
+  std::vector<SortKey> right_keys;   // of the right row, with the same directions
+  std::vector<sql::Type> key_types;  // to compare both sides by
+};
+
 // UNION ALL appends; the others compare whole rows, NULLs being equal.
 struct SetOp final : PlanNode {
   SetOp() : PlanNode(NodeKind::kSetOp) {}
@@ -171,6 +191,7 @@ struct SetOp final : PlanNode {
   bool all = false;
   PlanPtr left;
   PlanPtr right;
+  std::vector<SortKey> order;  // of UNION ALL, if not empty: both sides have it, and it is kept
 };
 
 // ----------------------------------------------------------------------------------- the plan

@@ -33,6 +33,7 @@ enum class NodeKind : uint8_t {
   kNestedLoop,
   kLookupJoin,
   kHashJoin,
+  kMergeJoin,
   kAggregate,
   kDistinct,
   kSort,
@@ -73,7 +74,8 @@ struct PlanNode {
   const NodeKind kind;
   std::vector<OutputColumn> columns;  // of the rows it yields
   double rows = 1;                    // expected
-  double cost = 0;                    // to the last row, in rows touched
+  double cost = 0;                    // to the last row, in the units of costs.h
+  double startup_cost = 0;            // the part of `cost` that precedes the first row
 };
 
 // internal parameter `number` := value of `expr` over the outer row

@@ -44,6 +44,7 @@ struct IndexSearch {
 struct TableScan final : PlanNode, TableAccess {
   TableScan() : PlanNode(NodeKind::kTableScan) {}
   bool backward = false;
+  size_t distinct_columns = 0;  // as that of an IndexScan
   // Only the rows that it finds can pass the filter. Requires a forward scan.
   std::optional<IndexSearch> search;
 };
@@ -95,6 +96,12 @@ struct IndexScan final : PlanNode, TableAccess, IndexRange {
   // Only columns of the index and of the primary key are needed, of types whose values stand in a
   // key as they are: the rows need not be read.
   bool index_only = false;
+  // Of a skip scan: no condition restricts so many first columns of the index, and `equal` and the
+  // bounds apply to those that follow, under each of their values. Requires no alternatives.
+  size_t skipped_columns = 0;
+  // If not 0: of the rows that pass the filter and agree in so many first columns of the index, the
+  // parent needs only the first, so the scan may jump over the others. Requires one index.
+  size_t distinct_columns = 0;
 };
 
 // A table of pg_catalog or information_schema.

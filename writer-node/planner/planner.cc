@@ -153,6 +153,10 @@ std::vector<const PlanNode*> Children(const PlanNode& node) {
       const auto& join = static_cast<const HashJoin&>(node);
       return {join.left.get(), join.right.get()};
     }
+    case NodeKind::kMergeJoin: {
+      const auto& join = static_cast<const MergeJoin&>(node);
+      return {join.left.get(), join.right.get()};
+    }
     case NodeKind::kLookupJoin:
       return {static_cast<const LookupJoin&>(node).left.get()};
     case NodeKind::kSetOp: {
