@@ -334,6 +334,7 @@ Rel Planner::PlanTable(const binder::From& from, std::vector<Conjunct*> conjunct
     return InAllMatches(*choice.path, &IndexMatch::exact, conjunct->expr);
   });
   rel.node = MakeScan(*this, from, choice, conjuncts);
+  dynamic_cast<TableAccess&>(*rel.node).scanned_rows = choice.rows;
   if (search) static_cast<TableScan&>(*rel.node).search = std::move(search);
   const double passing =
       choice.rows <= 1 ? 1 : RowCount(*from.table) * Selectivity(*this, from, conditions);

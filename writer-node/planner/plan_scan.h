@@ -20,6 +20,7 @@ struct TableAccess {
   std::string alias;         // for EXPLAIN
   std::vector<bool> needed;  // by column position; false: may be left NULL
   ExprPtr filter;            // over the table's row; may be null
+  double scanned_rows = 0;   // of a scan: the expected number of rows in its ranges
   // SELECT ... FOR UPDATE and the target of UPDATE and DELETE: the rows that pass are locked (their
   // accesses recorded) by the node above that changes or locks them; nothing for the scan to do.
 
