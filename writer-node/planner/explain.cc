@@ -174,6 +174,18 @@ class Explainer {
     return found == profile_.nodes.end() ? NodeProfile() : found->second;
   }
 
+  // Returns what ANALYZE has counted for a node that reads a table, as totals over all loops.
+  std::vector<std::pair<const char*, uint64_t>> Counts(const PlanNode& node, bool rows_read) const {
+    std::vector<std::pair<const char*, uint64_t>> counts;
+    if (!options_.analyze) return counts;
+    const NodeProfile measured = Measured(node);
+    const bool reads = node.kind == NodeKind::kTableScan || node.kind == NodeKind::kIndexScan ||
+                       node.kind == NodeKind::kPointGet || node.kind == NodeKind::kLookupJoin;
+    if (reads && rows_read) counts.emplace_back("Rows Read", measured.rows_read);
+    if (measured.hashed_loops > 0) counts.emplace_back("Hashed Loops", measured.hashed_loops);
+    return counts;
+  }
+
   static std::string RowsPerLoop(const NodeProfile& measured) {
     const uint64_t loops = std::max<uint64_t>(measured.loops, 1);
     return std::to_string((measured.rows + loops / 2) / loops);
@@ -205,8 +217,8 @@ class Explainer {
     std::string line = depth == 0 ? "" : std::string(depth * 6 - 4, ' ') + "->  ";
     line += description.heading;
     if (options_.costs) {
-      line += "  (cost=0.00.." + Decimal(node.cost, 2) + " rows=" + Decimal(node.rows, 0) +
-              " width=" + std::to_string(Width(node)) + ")";
+      line += "  (cost=" + Decimal(node.startup_cost, 2) + ".." + Decimal(node.cost, 2) +
+              " rows=" + Decimal(node.rows, 0) + " width=" + std::to_string(Width(node)) + ")";
     }
     if (options_.analyze) line += ActualText(Measured(node));
     lines_.push_back(std::move(line));
@@ -217,6 +229,9 @@ class Explainer {
       }
       lines_.push_back(std::move(line));
     }
+    for (const auto& [name, count] : Counts(node, options_.verbose)) {
+      lines_.push_back(std::string(depth * 6 + 2, ' ') + name + ": " + std::to_string(count));
+    }
     for (const PlanNode* child : Children(node)) AddLines(*child, depth + 1, qualified);
   }
 
@@ -225,7 +240,7 @@ class Explainer {
       out->Add(Element::Kind::kNumber, name, std::move(value));
     };
     if (options_.costs) {
-      add("Startup Cost", "0.00");
+      add("Startup Cost", Decimal(node.startup_cost, 2));
       add("Total Cost", Decimal(node.cost, 2));
       add("Plan Rows", Decimal(node.rows, 0));
       add("Plan Width", std::to_string(Width(node)));
@@ -239,6 +254,7 @@ class Explainer {
     }
     add("Actual Rows", RowsPerLoop(measured));
     add("Actual Loops", std::to_string(measured.loops));
+    for (const auto& [name, count] : Counts(node, true)) add(name, std::to_string(count));
   }
 
   static void AddProperties(const std::vector<NodeProperty>& properties, Element* out) {
