@@ -107,6 +107,8 @@ struct PreparedRow {
   int64_t prepared = 0;
   std::vector<uint32_t> parameter_types = {};
   bool from_sql = false;
+  int64_t generic_plans = 0;
+  int64_t custom_plans = 0;
 };
 
 struct CursorRow {

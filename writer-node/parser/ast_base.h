@@ -92,6 +92,7 @@ enum class StatementKind : uint8_t {
   kCopy,
   kVacuum,
   kCheckpoint,
+  kLoad,
   kDo,
   kCall,
   kExplain,

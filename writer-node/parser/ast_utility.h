@@ -131,4 +131,9 @@ struct CheckpointStmt final : Statement {
   CheckpointStmt() : Statement(StatementKind::kCheckpoint) {}
 };
 
+struct LoadStmt final : Statement {
+  LoadStmt() : Statement(StatementKind::kLoad) {}
+  std::string library;
+};
+
 }  // namespace borealis::parser

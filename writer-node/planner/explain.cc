@@ -98,6 +98,7 @@ class Explainer {
       : plan_(plan), options_(options), profile_(profile) {}
 
   std::vector<std::string> Lines() {
+    if (!profile_.query_text.empty()) lines_.push_back("Query Text: " + profile_.query_text);
     AddLines(*plan_.root, 0, false);
     for (const auto& [name, plan] : SidePlans()) {
       lines_.push_back("  " + name);
@@ -109,6 +110,8 @@ class Explainer {
 
   Element Document() const {
     Element query{Element::Kind::kMap, "Query"};
+    if (!profile_.query_text.empty())
+      query.Add(Element::Kind::kString, "Query Text", profile_.query_text);
     query.children.push_back(ElementOf(*plan_.root, false, "", ""));
     for (const auto& [name, time] : Summary()) query.Add(Element::Kind::kNumber, name, time);
     return {Element::Kind::kList, "explain", "", {std::move(query)}};

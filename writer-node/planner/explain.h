@@ -30,6 +30,7 @@ struct Profile {
   int64_t planning_us = 0;
   int64_t execution_us = 0;
   std::string parallel_query;  // the session's setting (parallel.h), also without ANALYZE
+  std::string query_text;      // if not empty, it is shown before the plan
 };
 
 // Returns the rows of EXPLAIN's answer: the lines of the text format, or one document in any other.

@@ -30,4 +30,7 @@ struct PlannerOptions {
 sql::SqlResult<PlanRef> MakePlan(std::unique_ptr<binder::Statement> statement,
                                  const PlannerOptions& options = {});
 
+// Returns the children of a node, left first.
+std::vector<const PlanNode*> Children(const PlanNode& node);
+
 }  // namespace borealis::planner

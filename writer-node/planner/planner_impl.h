@@ -136,8 +136,6 @@ class Planner {
   std::set<int> whole_rows_;  // first column numbers of tables whose whole row is wanted
 };
 
-// The children of a node, left first.
-std::vector<const PlanNode*> Children(const PlanNode& node);
 std::vector<int> IdsOf(const std::vector<binder::BoundColumn>& columns);
 
 }  // namespace borealis::planner
