@@ -37,8 +37,9 @@ session::Services MakeServices(env::LoopGroup& loops, txn::TxnManager& txns,
   return services;
 }
 
-session::SessionOptions MakeSessionOptions(const Flags& flags) {
+session::SessionOptions MakeSessionOptions(const Flags& flags, size_t pool_bytes) {
   session::SessionOptions options;
+  options.pool_bytes = pool_bytes;
   options.writer_name = flags.storage.writer_name;
   options.software_version = kSoftwareVersion;
   options.connections_max = flags.connections_max;
@@ -79,7 +80,7 @@ Writer::Writer(const Flags& flags, env::LoopGroup& loops, env::Network& network,
                                       "Rows and index entries of dropped tables and indexes "
                                       "that this writer deleted.")](size_t n) { rows->Add(n); }),
       sessions_(MakeServices(loops, txns_, catalog_, storage_.peers(), logger), metrics,
-                MakeSessionOptions(flags)),
+                MakeSessionOptions(flags, pool_.bytes_max())),
       fibers_(loop_),
       password_(flags.superuser_password) {
   memory_.SetPool(&pool_);

@@ -309,6 +309,11 @@ StatementPtr Converter::ConvertUtility(const ::Node* node) {
       return ConvertVacuum(As<::VacuumStmt>(node));
     case T_CheckPointStmt:
       return std::make_unique<CheckpointStmt>();
+    case T_LoadStmt: {
+      auto load = std::make_unique<LoadStmt>();
+      load->library = As<::LoadStmt>(node)->filename;
+      return load;
+    }
     case T_ExplainStmt:
       return ConvertExplain(As<::ExplainStmt>(node));
     default:

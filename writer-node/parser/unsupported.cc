@@ -98,7 +98,6 @@ constexpr Name kNames[] = {
 
     {T_AlterTypeStmt, "ALTER TYPE"},
     {T_RuleStmt, "CREATE RULE"},
-    {T_LoadStmt, "LOAD"},
     {T_ClusterStmt, "CLUSTER"},
     {T_LockStmt, "LOCK TABLE"},
     {T_ConstraintsSetStmt, "SET CONSTRAINTS"},

@@ -112,7 +112,8 @@ void PgStatDatabase(RowMaker& rows) {
 void PgPreparedStatements(RowMaker& rows) {
   if (!rows.context().prepared) return;
   for (const PreparedRow& prepared : rows.context().prepared()) {
-    rows.Add().Str("name", prepared.name).Str("statement", prepared.statement).ZeroCounters();
+    rows.Add().Str("name", prepared.name).Str("statement", prepared.statement);
+    rows.Int("generic_plans", prepared.generic_plans).Int("custom_plans", prepared.custom_plans);
     rows.Int("prepare_time", prepared.prepared).Bool("from_sql", prepared.from_sql);
     rows.Set("parameter_types", sql::Datum::Array(sql::oid::kRegtype, {}));
     rows.Ints("parameter_types",

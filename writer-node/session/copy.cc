@@ -165,7 +165,9 @@ sql::SqlStatus Session::RunCopy(const parser::CopyStmt& stmt, const Query& query
           out->options.format == binder::CopyFileFormat::kBinary) {
         out->options.encoding = &settings_.client_encoding();
       }
-      SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(out->statement)));
+      SQL_ASSIGN_OR_RETURN(
+          planner::PlanRef plan,
+          planner::MakePlan(std::move(out->statement), MakePlannerOptions(ScopeFor(*catalog))));
       if (!receiving) SQL_RETURN_IF_ERROR(CheckPrivileges(*plan, *catalog));
       SQL_RETURN_IF_ERROR(CheckReadOnly(*plan));
       if (!receiving) audit_.LogCopy(query, *plan, *catalog, &audit_start);

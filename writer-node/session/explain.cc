@@ -2,6 +2,7 @@
 #include "writer-node/planner/explain.h"
 
 #include "writer-node/planner/parallel.h"
+#include "writer-node/session/custom_plans.h"
 #include "writer-node/session/utility.h"
 
 namespace borealis::session {
@@ -37,13 +38,22 @@ sql::SqlStatus RunExplain(const UtilityCall& call, const parser::ExplainStmt& st
         &inner, 0, call.auto_commit, &ignored, [](const sql::Row&) { return sql::SqlStatus(); }));
     profile.execution_us = now_us() - began - profile.planning_us;
     plan = inner.plan;
-  } else if (!plan->privileges.empty()) {
+  } else if (!plan->privileges.empty() || !inner.params.empty()) {
     SQL_RETURN_IF_ERROR(session.portals.KeepStreaming());
     session.block.txn()->BeginStatement();
     SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, session.runner.ExactCatalog());
     SQL_ASSIGN_OR_RETURN(plan, PlanWithTypes(&inner.query, inner.param_types, snapshot,
                                              session.runner.ScopeFor(*snapshot), kWithoutLocks));
     SQL_RETURN_IF_ERROR(session.runner.CheckPrivileges(*plan, *snapshot));
+    const PlanRequest request{*inner.query,
+                              inner.params,
+                              inner.history.get(),
+                              snapshot,
+                              session.runner.ScopeFor(*snapshot),
+                              session.settings};
+    profile.planning_us -= now_us();
+    SQL_ASSIGN_OR_RETURN(plan, ChoosePlan(request, plan));
+    profile.planning_us += now_us();
   }
   SQL_ASSIGN_OR_RETURN(profile.parallel_query,
                        session.settings.Show(planner::kParallelQuerySetting));

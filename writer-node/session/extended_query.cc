@@ -140,6 +140,7 @@ sql::SqlStatus Session::HandleBind(ByteView body) {
   Portal portal;
   portal.param_types = prepared->param_types;
   portal.result_types = prepared->result_types;
+  portal.history = prepared->history;
   size_t columns = 0;
   planner::PlanRef plan;
   if (QueryPtr* planned = PlannedPart(&prepared->query)) {

@@ -11,12 +11,14 @@ namespace borealis::session {
 const PlanScope& Session::ScopeFor(const catalog::CatalogSnapshot& snapshot) {
   const std::string& path = settings_.Text(SettingId::kSearchPath);
   if (scope_catalog_ == snapshot.number() && scope_.role == current_role() && scope_path_ == path) {
+    scope_.enable = settings_.plan_switches();
     return scope_;
   }
   scope_catalog_ = snapshot.number();
   scope_path_ = path;
   scope_ = {client_.database_oid, current_role(), {}, ""};
-  scope_.requester = {&functions_, services_.txns->workspace()};
+  scope_.requester = {&functions_, services_.txns->workspace(), manager_->options().pool_bytes};
+  scope_.enable = settings_.plan_switches();
   const std::string& temporary = TemporarySchemaName(*this);
   if (snapshot.FindSchema(temporary) != nullptr) scope_.temp_schema = temporary;
   const catalog::RoleAccess access(snapshot, scope_.role);

@@ -82,7 +82,7 @@ sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& stateme
     SQL_RETURN_IF_ERROR(StartPlanned(&portal, false));
     sql::Row row;
     while (true) {
-      SQL_ASSIGN_OR_RETURN(const bool more, portal.run->Next(&row));
+      SQL_ASSIGN_OR_RETURN(const bool more, portal.Pull(&row));
       if (!more) return {};
       ++result.rows;
       row.resize(portal.plan->visible);
@@ -97,6 +97,7 @@ sql::SqlResult<NestedResult> Session::RunNested(const parser::Statement& stateme
   if (portal.plan->command != planner::CommandKind::kSelect) {
     result.rows = portal.run->rows_affected();
   }
+  portal.FinishRun();
   return result;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <span>
+#include <type_traits>
 
 #include "common/base/work_context.h"
 #include "writer-node/binder/binder.h"
@@ -21,6 +22,8 @@ const std::string& CacheKey(std::string_view text, const std::vector<uint32_t>& 
   for (uint32_t type : types) PutVarint(&key, type);
   PutVarint(&key, scope.database);
   PutVarint(&key, scope.role);
+  static_assert(std::has_unique_object_representations_v<planner::PlanSwitches>);
+  key.append(reinterpret_cast<const char*>(&scope.enable), sizeof scope.enable);
   PutString(&key, scope.temp_schema);
   PutVarint(&key, scope.search_path.size());
   for (const std::string& schema : scope.search_path) PutString(&key, schema);
@@ -93,6 +96,27 @@ binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const P
   options.text = text;
   options.check_cancel = CancelCheckFor(scope, kBindStepsPerCheck);
   return options;
+}
+
+planner::PlannerOptions MakePlannerOptions(const PlanScope& scope) {
+  planner::PlannerOptions options;
+  options.check_cancel = CancelCheckFor(scope, kPlanStepsPerCheck);
+  options.enable = scope.enable;
+  options.pool_bytes = static_cast<double>(scope.requester.pool_bytes);
+  return options;
+}
+
+sql::SqlResult<std::unique_ptr<binder::Statement>> BindQuery(const Query& query,
+                                                             const catalog::SnapshotPtr& catalog,
+                                                             const PlanScope& scope,
+                                                             const binder::LockRelations& lock) {
+  binder::BindOptions options = MakeBindOptions(catalog, scope, query.text);
+  options.param_types = query.given_types;
+  options.variables = query.variables;
+  options.inline_functions = true;
+  options.of_cursor = query.of_cursor;
+  options.lock_relations = lock;
+  return binder::Bind(*query.statement, options);
 }
 
 QueryPtr MakeQuery(const SharedText& text, std::shared_ptr<const parser::Statement> statement,
@@ -204,16 +228,9 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
   }
   const MemoryAccount::Ptr shared = query->is_shared ? MemoryAccount::Open() : nullptr;
   const AccountScope account(shared != nullptr ? shared.get() : work_context.account);
-  binder::BindOptions options = MakeBindOptions(catalog, scope, query->text);
-  options.param_types = query->given_types;
-  options.variables = query->variables;
-  options.inline_functions = true;
-  options.of_cursor = query->of_cursor;
-  options.lock_relations = lock;
-  SQL_ASSIGN_OR_RETURN(auto bound, binder::Bind(*query->statement, options));
-  planner::PlannerOptions planning;
-  planning.check_cancel = CancelCheckFor(scope, kPlanStepsPerCheck);
-  SQL_ASSIGN_OR_RETURN(planner::PlanRef plan, planner::MakePlan(std::move(bound), planning));
+  SQL_ASSIGN_OR_RETURN(auto bound, BindQuery(*query, catalog, scope, lock));
+  SQL_ASSIGN_OR_RETURN(planner::PlanRef plan,
+                       planner::MakePlan(std::move(bound), MakePlannerOptions(scope)));
   query->plan = plan;
   query->memo = {};
   query->planned_for = catalog->number();

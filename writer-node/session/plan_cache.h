@@ -2,13 +2,15 @@
 //
 // A Query is one statement of some text. Its plan is made at first use, and again whenever the
 // catalog has changed so that the plan no longer stands: a table it was made for is gone or defined
-// otherwise, a name means something else, or the search path differs. The cache finds Queries by
-// text, parameter types and PlanScope, least recently used out first. Writer's loop only.
+// otherwise, a name means something else, or the search path or a switch differs. The cache finds
+// Queries by text, parameter types and PlanScope, least recently used out first. Writer's loop
+// only.
 #pragma once
 
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -24,6 +26,8 @@
 #include "writer-node/parser/parser.h"
 #include "writer-node/pgwire/messages.h"
 #include "writer-node/planner/plan.h"
+#include "writer-node/planner/planner.h"
+#include "writer-node/session/plan_history.h"
 #include "writer-node/spill/workspace.h"
 
 namespace borealis::session {
@@ -40,24 +44,27 @@ class SharedText {
   std::shared_ptr<const std::string> text_;
 };
 
-// Who waits for a statement to be parsed and planned. It has no effect on the plan.
+// Who waits for a statement to be parsed and planned. It never outdates a plan.
 struct PlanRequester {
   sql::SessionContext* session = nullptr;  // may cancel the work
   spill::Workspace* workspace = spill::Workspace::InMemory();
+  size_t pool_bytes = 1u << 30;  // constant for the life of the writer
   friend bool operator==(const PlanRequester&, const PlanRequester&) { return true; }
 };
 
-// What the names in a statement mean depends on this, beside the catalog.
+// What the names in a statement mean and how it is planned depends on this, beside the catalog.
 struct PlanScope {
   catalog::Oid database = catalog::kDefaultDatabaseOid;
   catalog::Oid role = catalog::kBootstrapRoleOid;
   std::vector<std::string> search_path = {"public"};  // the schemas that the role may use
   std::string temp_schema = {};                       // empty: the session has none
   PlanRequester requester = {};
+  planner::PlanSwitches enable = {};
   friend bool operator==(const PlanScope&, const PlanScope&) = default;
 };
 binder::BindOptions MakeBindOptions(const catalog::SnapshotPtr& catalog, const PlanScope& scope,
                                     std::string_view text);
+planner::PlannerOptions MakePlannerOptions(const PlanScope& scope);
 
 struct NormalizedQuery;
 class PlanCache;
@@ -79,7 +86,10 @@ struct Query {
     std::pair<uint64_t, catalog::Oid> allowed_for = {};  // a catalog's number, and a role
     Bytes row_description = {};                          // the message, in UTF-8
     std::vector<pgwire::Format> described_formats = {};
+    std::optional<bool> may_gain_from_values = {};  // custom_plans.h
+    double cost = 0;                                // set together with that
   } memo;
+  PlanHistory history;  // of its executions other than as a named prepared statement
 
   // The plan of a query that sessions share, or have shared, is charged to none of them.
   bool is_shared = false;
@@ -120,6 +130,11 @@ inline bool PlanReturnsRows(const planner::Plan& plan) {
 }
 // For a plan that is only looked at, and is made again with its locks before it runs.
 inline const binder::LockRelations kWithoutLocks;
+// Binds a query whose statement is planned.
+sql::SqlResult<std::unique_ptr<binder::Statement>> BindQuery(const Query& query,
+                                                             const catalog::SnapshotPtr& catalog,
+                                                             const PlanScope& scope,
+                                                             const binder::LockRelations& lock);
 // Makes or revalidates query->plan for the catalog and path. Errors of binding. Neither is returned
 // before `lock` has succeeded for the relations that they follow from.
 sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPtr& catalog,

@@ -186,7 +186,12 @@ sql::SqlStatus Session::StartPlanned(Portal* portal, bool auto_commit) {
   block_.set_has_queried();
   PortalPlanner planner(this, portal, auto_commit);
   SQL_RETURN_IF_ERROR(planner.Begin());
-  SQL_ASSIGN_OR_RETURN(portal->run, executor::Execution::Start(&planner));
+  // EXPLAIN ANALYZE shows its plan itself, and no plan may show a password.
+  if (portal->profile == nullptr && !audit_.hides_constants())
+    portal->watch = auto_explain_.Watch(code_->is_nested());
+  const auto start = [&planner] { return executor::Execution::Start(&planner); };
+  SQL_ASSIGN_OR_RETURN(portal->run,
+                       portal->watch == nullptr ? start() : portal->watch->Timed(start));
   portal->plan = planner.plan();
   portal->started = true;
   portal->savepoints = block_.savepoints();

@@ -4,6 +4,7 @@
 #include "writer-node/planner/explain.h"
 #include "writer-node/session/access/plan_privileges.h"
 #include "writer-node/session/code/code_session.h"
+#include "writer-node/session/custom_plans.h"
 #include "writer-node/session/errors.h"
 #include "writer-node/session/table_locks.h"
 
@@ -92,6 +93,20 @@ sql::SqlResult<planner::PlanRef> Session::PortalPlanner::TryPlan() {
   return planned;
 }
 
+sql::SqlStatus Session::PortalPlanner::PlanForValues() {
+  planner::Profile* const profile = portal_.profile;
+  if (profile != nullptr) profile->planning_us -= session_.statement_.Elapsed().count();
+  const PlanRequest request{*portal_.query,
+                            portal_.params,
+                            portal_.history.get(),
+                            catalog_,
+                            session_.ScopeFor(*catalog_),
+                            session_.settings_};
+  SQL_ASSIGN_OR_RETURN(plan_, ChoosePlan(request, plan_));
+  if (profile != nullptr) profile->planning_us += session_.statement_.Elapsed().count();
+  return {};
+}
+
 // Each further try has taken a lock, or the exact catalog, so this ends.
 sql::SqlResult<executor::PlanSource::Choice> Session::PortalPlanner::Choose() {
   for (plan_ = nullptr; plan_ == nullptr;) {
@@ -105,6 +120,7 @@ sql::SqlResult<executor::PlanSource::Choice> Session::PortalPlanner::Choose() {
   SQL_RETURN_IF_ERROR(session_.CheckReadOnly(*plan_));
   if (portal_.result_types && !HasResultTypes(*plan_, *portal_.result_types))
     return ResultTypesChanged();
+  SQL_RETURN_IF_ERROR(PlanForValues());
   // A cancel that came while the catalog was awaited: the statement's begin would forget it.
   SQL_RETURN_IF_ERROR(session_.statement_.CancelStatus());
   session_.statement_catalog_ = catalog_;
@@ -112,8 +128,10 @@ sql::SqlResult<executor::PlanSource::Choice> Session::PortalPlanner::Choose() {
   session_.audit_.LogPlan(portal_, *plan_, *catalog_, &audit_start_);
   if (!plan_->read_only) session_.activity_.NoteChange();
   Choice choice{plan_, session_.MakeExecContext(catalog_, &portal_.params, auto_commit_)};
-  choice.context.profile = portal_.profile;
-  if (portal_.profile != nullptr) portal_.profile->nodes.clear();  // of a start that was undone
+  planner::Profile* const profile =
+      portal_.watch != nullptr ? portal_.watch->profile() : portal_.profile;
+  choice.context.profile = profile;
+  if (profile != nullptr) profile->nodes.clear();  // of a start that was undone
   // Tables of pg_catalog are read from the snapshot given, and do not move with the transaction's.
   choice.context.begun = !plan_->reads_virtual_tables;
   return choice;

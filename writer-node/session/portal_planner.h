@@ -28,6 +28,8 @@ class Session::PortalPlanner final : public executor::PlanSource {
   SqlStatus UseCatalogAfterLocks();
   // Returns null if it has chosen another catalog to plan for.
   SqlResult<planner::PlanRef> TryPlan();
+  // Replaces the generic plan, which is locked and checked, if a custom one is due.
+  SqlStatus PlanForValues();
   bool NeedsExactCatalog(const planner::Plan& plan) const;
   bool Stands(const catalog::CatalogSnapshot& catalog);
   bool repeatable() const;

@@ -40,7 +40,7 @@ sql::SqlStatus Session::RunPlanned(Portal* portal, int64_t limit, bool auto_comm
   const bool select = portal->plan->command == planner::CommandKind::kSelect;
   if (!select && portal->run != nullptr) count = portal->run->rows_affected();
   outcome->tag = TagOf(*portal->plan, count);
-  if (!portal->cursor) portal->run.reset();
+  if (!portal->cursor) portal->FinishRun();
   return {};
 }
 

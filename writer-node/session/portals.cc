@@ -15,7 +15,7 @@ sql::SqlStatus NoSuchCursor(std::string_view name) {
 sql::SqlStatus PullAhead(Portal* portal, const SpillPolicy& policy) {
   while (true) {
     sql::Row row;
-    const sql::SqlResult<bool> more = portal->run->Next(&row);
+    const sql::SqlResult<bool> more = portal->Pull(&row);
     if (!more.ok()) {
       // An error in a row's data (class 22) belongs to the FETCH that reaches that row.
       if (portal->hold || !more.sqlstate().starts_with("22")) return more.status();
@@ -24,7 +24,7 @@ sql::SqlStatus PullAhead(Portal* portal, const SpillPolicy& policy) {
     if (!more.ok() || !*more) break;
     SQL_RETURN_IF_ERROR(portal->kept.Append(std::move(row), policy));
   }
-  portal->run.reset();
+  portal->FinishRun();
   return {};
 }
 
@@ -38,9 +38,18 @@ sql::SqlResult<bool> Portal::NextRow(sql::Row* row) {
   }
   SQL_RETURN_IF_ERROR(failure);
   if (run == nullptr) return false;
-  SQL_ASSIGN_OR_RETURN(const bool more, run->Next(row));
-  if (!more && cursor) run.reset();
+  SQL_ASSIGN_OR_RETURN(const bool more, Pull(row));
+  if (!more && cursor) FinishRun();
   return more;
+}
+
+void Portal::FinishRun() {
+  run.reset();
+  if (watch == nullptr) return;
+  const std::unique_ptr<WatchedExecution> finished = std::move(watch);
+  std::string_view text = literal_text.empty() ? query->own_text : literal_text;
+  if (text.empty()) text = query->text;
+  if (failure.ok()) finished->Finish(*plan, text);
 }
 
 Portal Portal::Inner() const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "writer-node/executor/executor.h"
+#include "writer-node/session/auto_explain.h"
 #include "writer-node/session/cursor_position.h"
 #include "writer-node/session/plan_cache.h"
 #include "writer-node/session/transaction.h"
@@ -29,6 +30,12 @@ struct Portal {
 
   // Returns the next row of a started statement; false at the end.
   sql::SqlResult<bool> NextRow(sql::Row* row);
+  // Does the same with a row of `run`, which must not be null, and not of `kept`.
+  sql::SqlResult<bool> Pull(sql::Row* row) {
+    return watch == nullptr ? run->Next(row) : watch->Timed([&] { return run->Next(row); });
+  }
+  // Destroys an execution that has succeeded, and lets auto_explain log its plan.
+  void FinishRun();
   // Returns a portal for the statement inside DECLARE or EXPLAIN, with this one's parameters.
   Portal Inner() const;
 
@@ -38,8 +45,10 @@ struct Portal {
   std::vector<sql::Datum> params;                     // of these types
   std::vector<pgwire::Format> formats;                // none, one, or one a column
   std::optional<std::vector<uint32_t>> result_types;  // of its prepared statement
+  std::shared_ptr<PlanHistory> history;  // of its prepared statement, if that has a name
 
   planner::PlanRef plan;                     // once it has started
+  std::unique_ptr<WatchedExecution> watch;   // of auto_explain, or null; `run` borrows it
   std::unique_ptr<executor::Execution> run;  // null before the start and after the end
   KeptRows kept;  // rows pulled ahead, because another statement had to run
   // What a utility statement answers: columns and all rows.

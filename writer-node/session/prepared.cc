@@ -65,6 +65,7 @@ sql::SqlResult<Portal> PortalForExecute(const SessionParts& session,
   inner.query = prepared->query;
   inner.param_types = prepared->param_types;
   inner.result_types = prepared->result_types;
+  inner.history = prepared->history;
   if (stmt.args.size() != inner.param_types.size()) {
     return sql::SqlStatus("42601",
                           "wrong number of parameters for prepared statement \"" + stmt.name + "\"")

@@ -15,6 +15,7 @@ sql::SqlStatus PreparedStatements::CheckCanAdd(const std::string& name) const {
 
 sql::SqlStatus PreparedStatements::Add(const std::string& name, Prepared prepared) {
   SQL_RETURN_IF_ERROR(CheckCanAdd(name));
+  if (!name.empty()) prepared.history = std::make_shared<PlanHistory>();
   statements_.emplace(name, std::make_shared<Prepared>(std::move(prepared)));
   if (changed_) changed_(name);
   return {};
@@ -44,7 +45,8 @@ std::vector<catalog::PreparedRow> PreparedStatements::Rows() const {
   for (const auto& [name, prepared] : statements_) {
     if (name.empty()) continue;
     rows.push_back({name, std::string(std::string_view(prepared->query->text)), prepared->created,
-                    prepared->param_types, prepared->from_sql});
+                    prepared->param_types, prepared->from_sql, prepared->history->generic_plans(),
+                    prepared->history->custom_plans()});
   }
   return rows;
 }

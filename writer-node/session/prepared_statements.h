@@ -28,6 +28,8 @@ struct Prepared {
   std::vector<uint32_t> param_types;
   // Of its first plan: clients rely on them, so another answer later is 0A000.
   std::optional<std::vector<uint32_t>> result_types;
+  // Null for the unnamed statement. Shared with its portals, which may outlive it.
+  std::shared_ptr<PlanHistory> history;
 };
 // Shared, because a function that a statement's arguments call may deallocate it.
 using PreparedPtr = std::shared_ptr<Prepared>;

@@ -214,6 +214,7 @@ class Session final : private StatementRunner {
                             statement_, activity_,   sequences_};
   AuditLog audit_{&parts_};
   LockWaitLog lock_waits_{&parts_};
+  AutoExplain auto_explain_{&parts_};
   SessionFunctions functions_{parts_, manager_, &work_};
   CodeSession* code_ = nullptr;                // owned by block_
   ReplicationSession* replication_ = nullptr;  // owned by block_; null until it is needed

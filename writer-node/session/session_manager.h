@@ -47,6 +47,7 @@ struct SessionOptions {
   size_t connections_max = 1000;
   env::Duration authentication_timeout = std::chrono::seconds(60);
   size_t plans_max = 2000;
+  size_t pool_bytes = 1u << 30;  // the buffer pool's configured size, for the planner
   std::shared_ptr<const tls::Credentials> tls =
       {};                              // for clients; null: SSLRequest is answered 'N'
   bool tls_required = false;           // logins over plain connections are refused

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "common/base/check.h"
+#include "writer-node/session/plan_settings.h"
 
 namespace borealis::session {
 namespace {
@@ -92,6 +93,10 @@ void Settings::Store(size_t index, State state) {
     date_time_.date_style = *sql::ParseDateStyle(text);
   } else if (id == SettingId::kIntervalStyle) {
     date_time_.interval_style = *sql::ParseIntervalStyle(text);
+  } else if (value.definition->name.starts_with("enable_")) {
+    for (const SwitchSetting& setting : kSwitchSettings) {
+      if (setting.name == value.definition->name) plan_switches_.*setting.member = text == "on";
+    }
   }
 }
 

@@ -20,6 +20,7 @@
 #include "common/sql/error.h"
 #include "common/sql/text/encoding.h"
 #include "writer-node/catalog/virtual_tables.h"
+#include "writer-node/planner/plan_switches.h"
 #include "writer-node/session/server_defaults.h"
 #include "writer-node/session/setting_definitions.h"
 
@@ -40,6 +41,7 @@ class Settings {
   const std::vector<std::string>& search_path() const { return search_path_; }
   const sql::DateTimeSettings& date_time() const { return date_time_; }
   const sql::Encoding& client_encoding() const { return *client_encoding_; }
+  const planner::PlanSwitches& plan_switches() const { return plan_switches_; }
   // Returns the rows of pg_settings, sorted by name, with the custom settings last.
   std::vector<catalog::SettingRow> Describe() const;
 
@@ -135,6 +137,7 @@ class Settings {
   std::array<uint16_t, kIds> positions_ = {};       // in values_, by SettingId
   // Derived from the current values. Each statement reads a dozen numbers, so they lie together.
   std::array<int64_t, kIds> numbers_ = {};
+  planner::PlanSwitches plan_switches_;
   std::vector<std::string> search_path_;
   sql::DateTimeSettings date_time_;
   const sql::Encoding* client_encoding_ = &sql::Utf8Encoding();

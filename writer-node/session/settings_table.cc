@@ -3,6 +3,7 @@
 #include <cfloat>
 #include <string>
 
+#include "writer-node/session/plan_settings.h"
 #include "writer-node/session/setting_definitions.h"
 
 namespace borealis::session {
@@ -285,29 +286,15 @@ void AddReplicationSettings(std::vector<SettingDefinition>* all) {
        Internal(Text(kOther, "wal_segment_size", "16MB", "Shown for replication clients."))});
 }
 
-// These steer PostgreSQL's planner, and so change no answer.
+// These steer the planner, and so change no answer.
 void AddPlannerSettings(std::vector<SettingDefinition>* all) {
-  for (const std::string_view name : {"enable_async_append",
-                                      "enable_bitmapscan",
-                                      "enable_gathermerge",
-                                      "enable_hashagg",
-                                      "enable_hashjoin",
-                                      "enable_incremental_sort",
-                                      "enable_indexonlyscan",
-                                      "enable_indexscan",
-                                      "enable_material",
-                                      "enable_memoize",
-                                      "enable_mergejoin",
-                                      "enable_nestloop",
-                                      "enable_parallel_append",
-                                      "enable_parallel_hash",
-                                      "enable_partition_pruning",
-                                      "enable_seqscan",
-                                      "enable_sort",
-                                      "enable_tidscan",
-                                      "geqo",
-                                      "parallel_leader_participation",
-                                      "synchronize_seqscans"}) {
+  for (const SwitchSetting& setting : kSwitchSettings) {
+    all->push_back(BoolSetting(kOther, setting.name, true, setting.description));
+  }
+  for (const std::string_view name :
+       {"enable_async_append", "enable_gathermerge", "enable_parallel_append",
+        "enable_parallel_hash", "enable_tidscan", "geqo", "parallel_leader_participation",
+        "synchronize_seqscans"}) {
     all->push_back(BoolSetting(kOther, name, true, kNoEffect));
   }
   for (const std::string_view name :
@@ -347,8 +334,9 @@ void AddPlannerSettings(std::vector<SettingDefinition>* all) {
               SettingUnit::kBlocks),
        Choice(kOther, "constraint_exclusion", "partition", {"partition", "on", "off"}, kNoEffect),
        Choice(kOther, "force_parallel_mode", "off", {"off", "on", "regress"}, kNoEffect),
-       Choice(kOther, "plan_cache_mode", "auto",
-              {"auto", "force_generic_plan", "force_custom_plan"}, kNoEffect)});
+       Choice(kPlanCacheMode, "plan_cache_mode", "auto",
+              {"auto", "force_generic_plan", "force_custom_plan"},
+              "Whether statements with parameters are planned for their values.")});
 }
 
 // These steer PostgreSQL's log and statistics collector.
@@ -375,6 +363,36 @@ void AddMonitoringSettings(std::vector<SettingDefinition>* all) {
         Milliseconds(kLogMinDurationStatement, "log_min_duration_statement", "1000",
                      "Logs the statements that take at least this long; -1 logs none.", -1),
         Number(kOther, "log_temp_files", "-1", -1, kIntMax, kNoEffect, SettingUnit::kKilobytes)}) {
+    all->push_back(ForSuperusers(definition));
+  }
+}
+
+void AddAutoExplainSettings(std::vector<SettingDefinition>* all) {
+  SettingDefinition sample_rate = Real("auto_explain.sample_rate", "1", 0, 1);
+  sample_rate.id = kExplainSampleRate;
+  sample_rate.description = "The fraction of statements whose plans may be logged.";
+  for (const SettingDefinition& definition :
+       {Milliseconds(kExplainMinDuration, "auto_explain.log_min_duration", "-1",
+                     "Logs the plans of statements that take at least this long; -1 logs none.",
+                     -1),
+        BoolSetting(kExplainAnalyze, "auto_explain.log_analyze", false,
+                    "Logs plans with their actual rows, as EXPLAIN ANALYZE shows them."),
+        BoolSetting(kExplainTiming, "auto_explain.log_timing", true,
+                    "Adds the time of each node, if auto_explain.log_analyze is on."),
+        BoolSetting(kExplainVerbose, "auto_explain.log_verbose", false,
+                    "Logs plans as EXPLAIN VERBOSE shows them."),
+        BoolSetting(kExplainNested, "auto_explain.log_nested_statements", false,
+                    "Logs also the plans of statements in routines and triggers."),
+        Choice(kExplainFormat, "auto_explain.log_format", "text", {"text", "xml", "json", "yaml"},
+               "Sets the format of logged plans."),
+        Choice(
+            kExplainLevel, "auto_explain.log_level", "log",
+            {"debug5", "debug4", "debug3", "debug2", "debug1", "info", "notice", "warning", "log"},
+            "Sets the level at which logged plans are sent to the client as well."),
+        sample_rate, BoolSetting(kOther, "auto_explain.log_buffers", false, kNoEffect),
+        BoolSetting(kOther, "auto_explain.log_settings", false, kNoEffect),
+        BoolSetting(kOther, "auto_explain.log_triggers", false, kNoEffect),
+        BoolSetting(kOther, "auto_explain.log_wal", false, kNoEffect)}) {
     all->push_back(ForSuperusers(definition));
   }
 }
@@ -453,7 +471,7 @@ const std::vector<SettingDefinition>& SettingDefinitions() {
     auto* all = new std::vector<SettingDefinition>;
     for (const auto add :
          {AddOwn, AddFormats, AddOnlyDefault, AddFixed, AddReplicationSettings, AddPlannerSettings,
-          AddMonitoringSettings, AddAuditSettings, AddWithoutEffect}) {
+          AddMonitoringSettings, AddAuditSettings, AddAutoExplainSettings, AddWithoutEffect}) {
       add(all);
     }
     std::sort(all->begin(), all->end(),

@@ -53,6 +53,9 @@ sql::SqlResult<AnswerColumns> DescribeQuery(const SessionParts& session, QueryPt
 sql::SqlStatus RunTransactionStmt(const UtilityCall& call, const parser::TransactionStmt& stmt);
 sql::SqlStatus RunSetConstraints(const UtilityCall& call, const parser::SetConstraintsStmt& stmt);
 
+// ---- auto_explain.cc
+sql::SqlStatus RunLoad(const UtilityCall& call, const parser::LoadStmt& stmt);
+
 // ---- set_and_show.cc
 sql::SqlStatus RunSet(const UtilityCall& call, const parser::SetStmt& stmt);
 sql::SqlStatus RunShow(const UtilityCall& call, const parser::ShowStmt& stmt);

@@ -88,6 +88,7 @@ const UtilityStatement* FindUtilityStatement(parser::StatementKind kind) {
       {kVacuum, "", Runs<RunVacuum>, nullptr, true},
       {kLock, "LOCK TABLE", Runs<RunLock>, nullptr, true},
       {kCheckpoint, "CHECKPOINT", RunCheckpoint, nullptr, false},
+      {kLoad, "LOAD", Runs<RunLoad>, nullptr, false},
   };
   const UtilityStatement* found = std::ranges::find(kStatements, kind, &UtilityStatement::kind);
   return found == std::end(kStatements) ? nullptr : found;

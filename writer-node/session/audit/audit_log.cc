@@ -48,7 +48,8 @@ void AuditLog::StartOrRestart(std::optional<size_t>* start) {
 void AuditLog::BeginClientStatement(const Portal& portal) {
   if (portal.query->statement == nullptr || portal.started || portal.done) return;
   trail_.BeginStatement();
-  hides_constants_ = Enabled() && MaySetPassword(TextOfPortal(portal));
+  const bool logs_plans = session_.settings.Int(SettingId::kExplainMinDuration) >= 0;
+  hides_constants_ = (Enabled() || logs_plans) && MaySetPassword(TextOfPortal(portal));
   LogClientStatement(session_, portal);
 }
 

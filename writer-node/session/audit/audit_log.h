@@ -37,6 +37,9 @@ class AuditLog {
   // Logs the call of a user's function or procedure. May be called without the loop lock.
   void LogCall(const catalog::RoutineDescriptor& routine);
 
+  // Returns whether the client's statement may set a password, if anything of it may be logged.
+  bool hides_constants() const { return hides_constants_; }
+
   // Work that is undone and run again goes back to its position, and is not logged twice.
   size_t position() const { return trail_.position(); }
   void Rewind(size_t position) { trail_.Rewind(position); }

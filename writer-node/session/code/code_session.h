@@ -33,6 +33,8 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
   sql::SqlResult<std::string> ValueOfSetClause(const parser::SetStmt& clause) override;
   // Returns whether the client's statement has committed a transaction, and so must not run again.
   bool has_committed() const { return has_committed_; }
+  // Returns whether a statement of a routine or trigger is running.
+  bool is_nested() const { return depth_ > 0; }
   // Returns whether BeforeCode() has just failed because the plan has to be made again.
   bool TakeOutdated() { return std::exchange(outdated_, false); }
 

@@ -247,7 +247,7 @@ SqlStatus CodeSession::RunPlanned(Portal* portal, plpgsql::QueryResult* result,
   SetResultPlan(portal->plan, result);
   sql::Row row;
   for (bool more = result->returns_rows; more;) {
-    SQL_ASSIGN_OR_RETURN(more, portal->run->Next(&row));
+    SQL_ASSIGN_OR_RETURN(more, portal->Pull(&row));
     if (!more) break;
     if (!portal->cursor) row.resize(result->columns.size());  // a cursor keeps its keys
     ++result->count;
@@ -255,7 +255,7 @@ SqlStatus CodeSession::RunPlanned(Portal* portal, plpgsql::QueryResult* result,
   }
   if (portal->plan->command != planner::CommandKind::kSelect)
     result->count = portal->run->rows_affected();
-  portal->run.reset();
+  portal->FinishRun();
   return {};
 }
 
