@@ -166,6 +166,18 @@ READS_AND_LOCKS = {
         "EXECUTE q (@k)",
         "DEALLOCATE q",
     ),
+    "custom plan": family(
+        "SET plan_cache_mode = {auto|force_custom_plan|force_generic_plan}",
+        "PREPARE ranged (int) AS {SELECT * FROM @t|UPDATE @t SET a = a + 1} WHERE id BETWEEN 1 AND $1",
+        "EXECUTE ranged (@k)",
+        "EXECUTE ranged (@k)",
+        "DEALLOCATE ranged",
+    ),
+    # The switches for scans are left alone: they fix the order in which PostgreSQL locks rows.
+    "planner switch": family(
+        "SET {enable_hashagg|enable_incremental_sort|enable_material|enable_memoize|enable_sort} = off",
+        "SELECT a, count(*) FROM @t GROUP BY a ORDER BY a",
+    ),
     "nextval": family("SELECT nextval('seq')", needs="sequence"),
     "error": family("SELECT 1 / (a - a) FROM t WHERE id = @k"),
 }
