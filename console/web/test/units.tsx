@@ -9,6 +9,7 @@ import { toCsv } from "../src/lib/csv";
 import { byPod, diskShare, diskUsed, lagOf, latency, rate, total } from "../src/lib/series";
 import { Results } from "../src/pages/cluster/sql-results";
 import "./pages";
+import "./plans";
 
 const [TEXT, NUMERIC] = [25, 1700];
 

@@ -7,6 +7,8 @@ import { Panel } from "../../components/layout";
 import { Notice } from "../../components/states";
 import { isNumberType, toCsv } from "../../lib/csv";
 import { count, duration } from "../../lib/format";
+import { planOf } from "../../lib/plan";
+import { PlanTree } from "./sql-plan";
 
 const CELL_CHARACTERS_MAX = 2000;
 
@@ -64,6 +66,18 @@ function Cell({ value }: { value: string | null | undefined }) {
 }
 
 function Rows({ title, statement }: { title: string; statement: StatementResult }) {
+  const exportButton = (
+    <Button
+      variant="default"
+      size="xs"
+      leftSection={<Download size={14} />}
+      onClick={() => download(statement)}
+    >
+      Export CSV
+    </Button>
+  );
+  const plan = planOf(statement);
+  if (plan) return <PlanTree plan={plan}>{exportButton}</PlanTree>;
   const { rows, rowCount } = statement;
   const columns = statement.columns.map(
     ({ name, type }, i): Column<(string | null)[]> => ({
@@ -81,16 +95,7 @@ function Rows({ title, statement }: { title: string; statement: StatementResult 
           ? `Only the first ${count(rows.length)} of ${all} are shown and exported`
           : all
       }
-      actions={
-        <Button
-          variant="default"
-          size="xs"
-          leftSection={<Download size={14} />}
-          onClick={() => download(statement)}
-        >
-          Export CSV
-        </Button>
-      }
+      actions={exportButton}
     >
       <Grid label={title} columns={columns} rows={rows} />
     </Panel>
