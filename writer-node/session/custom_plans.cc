@@ -9,8 +9,8 @@
 namespace borealis::session {
 namespace {
 
-// The time to bind and plan a statement, for each table that it uses and once more: about 15 us.
-constexpr double kPlanningCostPerTable = 300;
+// The time to bind and plan a statement, for each table that it uses and once more: about 25 us.
+constexpr double kPlanningCostPerTable = 500;
 
 // Partitions are pruned at run time, so a FamilyScan counts only for what its scans do.
 bool ReadsRanges(const planner::PlanNode& node) {
