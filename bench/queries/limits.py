@@ -45,7 +45,7 @@ def rows_touched(node: Plan) -> float:
 
 
 def reports_rows_read(node: Plan) -> bool:
-    return "Rows Read" in node or any(map(reports_rows_read, node.get("Plans", [])))
+    return node.get("Rows Read", 0) > 0 or any(map(reports_rows_read, node.get("Plans", [])))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -59,7 +59,7 @@ class Pair:
         """Fails unless scans report what they read, without which a count would be too low."""
         plan = self.borealis.explain_json(Query("", f"SELECT * FROM {table}"), COUNTING)["Plan"]
         if not reports_rows_read(plan):
-            raise SystemExit('EXPLAIN ANALYZE does not report "Rows Read" for a scan')
+            raise SystemExit('EXPLAIN ANALYZE counts no "Rows Read" for a scan')
 
     def difference(self, query: Query, expected: Answer, actual: Answer) -> str:
         def run(sql: str) -> Answer:
