@@ -10,10 +10,12 @@
 
 namespace borealis::sql {
 
+inline constexpr uint64_t kMixFirst = 0x9E3779B97F4A7C15ull, kMixSecond = 0xD6E8FEB86659FD93ull;
+
 // Mixes the bits of a number. Different numbers give different results.
 inline uint64_t MixBits(uint64_t bits) {
-  bits *= 0x9E3779B97F4A7C15ull;
-  return (bits ^ (bits >> 32)) * 0xD6E8FEB86659FD93ull;
+  bits *= kMixFirst;
+  return (bits ^ (bits >> 32)) * kMixSecond;
 }
 
 // Returns a char(n) without its padding.
