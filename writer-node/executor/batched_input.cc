@@ -10,7 +10,6 @@ namespace {
 
 // Splitting does not help against one frequent key, so it ends; the memory limit then decides.
 constexpr size_t kSplitsMax = 3;
-constexpr size_t kHashMemoryFactor = 2;  // PostgreSQL's default hash_mem_multiplier
 
 }  // namespace
 

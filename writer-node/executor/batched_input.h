@@ -11,6 +11,9 @@
 
 namespace borealis::executor {
 
+// A hash table may take so many times work_mem, as by PostgreSQL's default hash_mem_multiplier.
+inline constexpr size_t kHashMemoryFactor = 2;
+
 // Returns the check that lets other sessions run, and ends a cancelled statement.
 inline sql::PaceCheck PaceOf(ExecState* state) {
   return [state] { return state->CheckCancel(); };

@@ -53,11 +53,11 @@ void BoundByPattern(const Datum& pattern, ColumnBounds* out) {
   out->upper = BoundValue{Datum::String(wire::PrefixEnd(prefix)), false};
 }
 
-SqlResult<ColumnBounds> EvalBounds(ExecState* state, const catalog::IndexCodec& index,
+SqlResult<ColumnBounds> EvalBounds(ExecState* state, std::span<const sql::KeyColumn> columns,
                                    const planner::IndexRange& conditions) {
   ColumnBounds out;
-  if (conditions.equal.size() == index.column_count()) return out;
-  const sql::KeyColumn& column = index.columns()[conditions.equal.size()];
+  if (conditions.equal.size() == columns.size()) return out;
+  const sql::KeyColumn& column = columns[conditions.equal.size()];
   SQL_RETURN_IF_ERROR(EvalBound(state, column, conditions.lower, true, &out));
   SQL_RETURN_IF_ERROR(EvalBound(state, column, conditions.upper, false, &out));
   if (conditions.like_pattern != nullptr) {
@@ -69,12 +69,13 @@ SqlResult<ColumnBounds> EvalBounds(ExecState* state, const catalog::IndexCodec& 
 
 // Within one prefix of equal columns the next column's encodings are ordered, with all NULLs at one
 // end.
-KeyRange RangeOfValues(const catalog::IndexCodec& index, const Row& equal,
-                       const ColumnBounds& bounds) {
-  const Bytes prefix = index.KeyOfValues(equal);
+KeyRange RangeOfValues(ByteView index_prefix, std::span<const sql::KeyColumn> columns,
+                       const Row& equal, const ColumnBounds& bounds) {
+  Bytes prefix(index_prefix);
+  for (size_t i = 0; i < equal.size(); ++i) sql::EncodeKeyColumn(columns[i], equal[i], &prefix);
   KeyRange range{prefix, wire::PrefixEnd(prefix)};
   if (!bounds.restricts) return range;
-  const sql::KeyColumn& column = index.columns()[equal.size()];
+  const sql::KeyColumn& column = columns[equal.size()];
   // Returns the first key with the value, or the first one after all that have it.
   const auto key_at = [&](const Datum& value, bool after) {
     Bytes key = prefix;
@@ -100,17 +101,19 @@ bool FitsKeyColumn(const sql::KeyColumn& column, const Datum& value) {
 }
 
 SqlStatus AppendKeyRanges(ExecState* state, const catalog::IndexCodec& index,
-                          const planner::IndexRange& conditions, std::vector<KeyRange>* out) {
+                          const planner::IndexRange& conditions, std::vector<KeyRange>* out,
+                          size_t skipped) {
+  const auto columns = std::span(index.columns()).subspan(skipped);
   Row equal(conditions.equal.size());
   for (size_t i = 0; i < equal.size(); ++i) {
     if (conditions.equal[i] == nullptr || conditions.is_null[i]) continue;
     SQL_ASSIGN_OR_RETURN(equal[i], state->Eval(*conditions.equal[i]));
-    if (equal[i].is_null() || !FitsKeyColumn(index.columns()[i], equal[i])) return {};
+    if (equal[i].is_null() || !FitsKeyColumn(columns[i], equal[i])) return {};
   }
-  SQL_ASSIGN_OR_RETURN(const ColumnBounds bounds, EvalBounds(state, index, conditions));
+  SQL_ASSIGN_OR_RETURN(const ColumnBounds bounds, EvalBounds(state, columns, conditions));
   if (bounds.empty) return {};
   const auto append = [&] {
-    KeyRange range = RangeOfValues(index, equal, bounds);
+    KeyRange range = RangeOfValues(index.prefix(), columns, equal, bounds);
     if (range.start < range.end) out->push_back(std::move(range));
   };
   if (conditions.any_position < 0) append();
@@ -122,7 +125,7 @@ SqlStatus AppendKeyRanges(ExecState* state, const catalog::IndexCodec& index,
         conditions.any_is_array ? std::span(item.array_value().elements) : std::span(&item, 1);
     for (const Datum& value : values) {
       SQL_RETURN_IF_ERROR(state->CheckCancel());
-      if (value.is_null() || !FitsKeyColumn(index.columns()[position], value)) continue;
+      if (value.is_null() || !FitsKeyColumn(columns[position], value)) continue;
       equal[position] = value;
       append();
     }

@@ -37,6 +37,8 @@ class ProfiledOp final : public Operator {
 
   bool YieldsBatches() const override { return inner_->YieldsBatches(); }
   void OfferGroupSink(PartialGroupSink* sink) override { inner_->OfferGroupSink(sink); }
+  void ExpectRows(size_t rows) override { inner_->ExpectRows(rows); }
+  bool OfferFilter(const PushedFilter& filter) override { return inner_->OfferFilter(filter); }
 
   SqlResult<sql::RowBatch> NextBatch() override {
     const int64_t start = Now();
@@ -106,6 +108,7 @@ OperatorPtr BuildByKind(ExecState* state, const planner::PlanNode& node) {
     case NodeKind::kLookupJoin:
       return MakeOperator(state, static_cast<const planner::LookupJoin&>(node));
     case NodeKind::kMergeJoin:
+      return MakeOperator(state, static_cast<const planner::MergeJoin&>(node));
     case NodeKind::kHashJoin:
       return MakeOperator(state, static_cast<const planner::HashJoin&>(node));
     case NodeKind::kAggregate:

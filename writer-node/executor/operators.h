@@ -23,22 +23,26 @@ OperatorPtr MakeOperator(ExecState* state, const planner::Limit& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::Distinct& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::LockRows& node);
 
-// sort.cc
+// sort.cc, incremental_sort.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::Sort& node);
+OperatorPtr MakeIncrementalSort(ExecState* state, const planner::Sort& node);
 
-// join.cc, hash_join.cc
+// join.cc, lookup_join.cc, hash_join.cc, merge_join.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::NestedLoop& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::LookupJoin& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::HashJoin& node);
+OperatorPtr MakeOperator(ExecState* state, const planner::MergeJoin& node);
 
-// aggregate.cc
+// aggregate.cc, sorted_aggregate.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::Aggregate& node);
+OperatorPtr MakeSortedAggregate(ExecState* state, const planner::Aggregate& node);
 
 // window.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::WindowAgg& node);
 
-// set_op.cc
+// set_op.cc, merge_append.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::SetOp& node);
+OperatorPtr MakeMergeAppend(ExecState* state, const planner::SetOp& node);
 
 // kept_rows.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::Materialize& node);

@@ -15,10 +15,11 @@ namespace {
 bool MayRunWithoutLock(planner::NodeKind kind) {
   using enum planner::NodeKind;
   constexpr planner::NodeKind kAudited[] = {
-      kResult,       kValues,     kTableScan,   kIndexScan, kPointGet,      kFamilyScan,
-      kFunctionScan, kProjectSet, kFilter,      kProject,   kLimit,         kDistinct,
-      kSort,         kNestedLoop, kLookupJoin,  kHashJoin,  kHashIndex,     kAggregate,
-      kWindowAgg,    kSetOp,      kMaterialize, kCteScan,   kWorkTableScan, kRecursiveUnion};
+      kResult,      kValues,       kTableScan,     kIndexScan,      kPointGet,
+      kFamilyScan,  kFunctionScan, kProjectSet,    kFilter,         kProject,
+      kLimit,       kDistinct,     kSort,          kNestedLoop,     kLookupJoin,
+      kHashJoin,    kHashIndex,    kAggregate,     kWindowAgg,      kSetOp,
+      kMaterialize, kCteScan,      kWorkTableScan, kRecursiveUnion, kMergeJoin};
   return std::ranges::find(kAudited, kind) != std::end(kAudited);
 }
 
@@ -40,6 +41,8 @@ class LockBoundaryOp final : public Operator {
   }
   bool YieldsBatches() const override { return inner_->YieldsBatches(); }
   void OfferGroupSink(PartialGroupSink* sink) override { inner_->OfferGroupSink(sink); }
+  void ExpectRows(size_t rows) override { inner_->ExpectRows(rows); }
+  bool OfferFilter(const PushedFilter& filter) override { return inner_->OfferFilter(filter); }
 
  private:
   template <typename Call>

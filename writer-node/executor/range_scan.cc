@@ -1,8 +1,7 @@
 #include "writer-node/executor/range_scan.h"
 
+#include <algorithm>
 #include <utility>
-
-#include "writer-node/executor/batched_input.h"
 
 namespace borealis::executor {
 
@@ -11,14 +10,23 @@ RangeScan::RangeScan(const planner::PlanNode& node, const RowReader* reader,
     : node_(node),
       reader_(reader),
       state_(reader->state()),
-      condition_(state_->ConditionToTest(filter)),
       walker_(reader, index, entries_only),
-      rows_(reader->access().table->columns.size()),
-      filter_(condition_, &state_->eval, PaceOf(state_)) {}
+      selector_(reader, walker_.entry_decoder(), filter) {}
+
+void RangeScan::ExpectRows(size_t rows) {
+  // Some rows will not pass, and a further page may cost a round trip.
+  constexpr size_t kFilteredRowsMin = 8;
+  walker_.ExpectRows(selector_.condition() != nullptr ? std::max(rows, kFilteredRowsMin) : rows);
+}
+
+bool RangeScan::OfferFilter(const PushedFilter& filter) {
+  selector_.filters().Add(filter);
+  return true;
+}
 
 void RangeScan::Start(std::vector<KeyRange> ranges, bool backward) {
   parallel_ = nullptr;
-  if (reader_->access().parallel != planner::ParallelScan::kNever) {
+  if (reader_->access().parallel != planner::ParallelScan::kNever && !walker_.may_jump()) {
     undecided_ = std::exchange(ranges, {});
   }
   walker_.Start(std::move(ranges), backward);
@@ -57,36 +65,47 @@ SqlResult<bool> RangeScan::Advance() {
 }
 
 SqlResult<bool> RangeScan::Next(Row* row) {
+  const sql::Expr* const condition = selector_.condition();
+  ScanFilters& filters = selector_.filters();
+  // Only the rows that pass are copied.
+  const bool tests = condition != nullptr || !filters.empty();
+  if (!tests) row->clear();
+  Row& values = tests ? tested_ : *row;
+  values.resize(reader_->access().table->columns.size());
   for (;;) {
-    // Only the rows that pass are copied.
-    if (condition_ != nullptr) rows_.Reserve(1);
-    if (condition_ == nullptr) row->assign(rows_.width(), Datum());
-    Datum* const values = condition_ != nullptr ? rows_.row(0) : row->data();
-    SQL_ASSIGN_OR_RETURN(const bool found, walker_.NextInto(values, condition_ != nullptr));
+    SQL_ASSIGN_OR_RETURN(const bool found, walker_.NextInto(values.data(), tests));
     if (!found) {
       SQL_ASSIGN_OR_RETURN(const bool more, Advance());
       if (!more) return false;
       continue;
     }
-    if (condition_ == nullptr) return true;
-    bool passes = false;
-    SQL_RETURN_IF_ERROR(sql::EvalPredicate(*condition_, state_->eval, values, &passes));
+    bool passes = filters.empty() || !filters.Begin(1) || filters.Passes(values.data());
+    if (passes && condition != nullptr) {
+      SQL_RETURN_IF_ERROR(sql::EvalPredicate(*condition, state_->eval, values.data(), &passes));
+    }
     if (!passes) continue;
-    row->assign(values, values + rows_.width());
+    if (tests) *row = values;
+    SQL_RETURN_IF_ERROR(walker_.SkipDuplicates());
     return true;
   }
 }
 
 SqlResult<sql::RowBatch> RangeScan::NextBatch() {
   for (;;) {
-    SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, walker_.NextBatch(&rows_));
-    if (rows.empty()) {
+    SQL_ASSIGN_OR_RETURN(const std::span<const txn::RowView> stored, walker_.Peek());
+    if (stored.empty()) {
       SQL_ASSIGN_OR_RETURN(const bool more, Advance());
-      if (!more) return rows;
+      if (!more) return sql::RowBatch();
       continue;
     }
-    SQL_ASSIGN_OR_RETURN(const sql::RowBatch passed, filter_.Apply(rows));
-    if (!passed.empty()) return passed;
+    // An error of the condition tells of the rows too, so they count as read in any case.
+    SqlResult<sql::RowBatch> passed = selector_.Select(stored);
+    SQL_RETURN_IF_ERROR(walker_.Consume(selector_.taken()));
+    if (!passed.ok()) return passed;
+    if (passed->empty()) continue;
+    const size_t last = selector_.PositionOf(passed->size() - 1);
+    SQL_RETURN_IF_ERROR(walker_.SkipDuplicates(selector_.taken() - 1 - last));
+    return passed;
   }
 }
 

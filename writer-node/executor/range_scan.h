@@ -7,7 +7,7 @@
 
 #include "common/sql/batch/batch_eval.h"
 #include "writer-node/executor/parallel_scan.h"
-#include "writer-node/executor/row_source.h"
+#include "writer-node/executor/row_selector.h"
 
 namespace borealis::executor {
 
@@ -28,9 +28,13 @@ class RangeScan {
 
   // The sink is used by NextBatch() only.
   void set_sink(PartialGroupSink* sink) { sink_ = sink; }
+  RangeWalker& walker() { return walker_; }
+  // As Operator's.
+  void ExpectRows(size_t rows);
+  bool OfferFilter(const PushedFilter& filter);
   // As RangeWalker::Start().
   void Start(std::vector<KeyRange> ranges, bool backward);
-  // As Operator's. NextBatch() requires that `entries_only` is false.
+  // As Operator's.
   SqlResult<bool> Next(Row* row);
   SqlResult<sql::RowBatch> NextBatch();
 
@@ -41,10 +45,9 @@ class RangeScan {
   const planner::PlanNode& node_;
   const RowReader* const reader_;
   ExecState* const state_;
-  const sql::Expr* const condition_;
   RangeWalker walker_;
-  sql::BatchBuffer rows_;
-  sql::BatchFilter filter_;
+  RowSelector selector_;
+  Row tested_;  // by Next()
   PartialGroupSink* sink_ = nullptr;
   std::vector<KeyRange>
       undecided_;  // until the first row is asked for, of a scan that may be parallel

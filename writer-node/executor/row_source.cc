@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "writer-node/executor/before_images.h"
+#include "writer-node/planner/explain.h"
 #include "writer-node/planner/parallel.h"
 
 namespace borealis::executor {
@@ -16,29 +17,15 @@ constexpr uint32_t kBytesForRow = 2048;
 constexpr size_t kSparseShare = 8;  // fewer than one row in so many is wanted
 constexpr uint32_t kFirstBatchPageRows = 1024;
 
-// Decodes the first `count` rows. Those that follow are on their way into the cache meanwhile.
-Status DecodeRows(const sql::RowDecoder& decoder, std::span<const txn::RowView> rows, size_t count,
-                  sql::BatchBuffer* buffer) {
-  constexpr size_t kTogether = sql::RowDecoder::kRowsTogether;
-  ByteView values[2 * kTogether];
-  for (size_t first = 0; first < count; first += kTogether) {
-    const size_t size = std::min(kTogether, count - first);
-    const size_t known = std::min(size + kTogether, rows.size() - first);
-    // The rows that were listed as later ones are now the first.
-    const size_t listed = first == 0 ? 0 : std::min(kTogether, known);
-    std::copy_n(values + kTogether, listed, values);
-    for (size_t i = listed; i < known; ++i) values[i] = rows[first + i].value;
-    RETURN_IF_ERROR(decoder.BorrowRows({values, size}, {values + size, known - size},
-                                       buffer->row(first), buffer->width()));
-  }
-  return Status::Ok();
-}
-
 }  // namespace
 
-RowReader::RowReader(ExecState* state, const planner::TableAccess& access)
+RowReader::RowReader(ExecState* state, const planner::TableAccess& access,
+                     const planner::PlanNode* node)
     : state_(state), access_(access), codec_(state->codec(access.table)) {
   if (!access.decoder) own_decoder_ = planner::MakeRowDecoder(access);
+  if (node != nullptr && state->context.profile != nullptr) {
+    rows_read_ = &state->context.profile->nodes[node].rows_read;
+  }
 }
 
 SqlStatus RowReader::Decode(ByteView bytes, Row* row) const {
@@ -52,6 +39,7 @@ SqlResult<std::vector<std::optional<Bytes>>> RowReader::Fetch(
   if (row_keys.empty()) return std::vector<std::optional<Bytes>>();
   auto rows = state_->txn().MultiGet(row_keys);
   if (!rows.ok()) return state_->TxnError(rows.status());
+  CountRead(rows->size());
   if (state_->before_images != nullptr) state_->before_images->Restore(row_keys, &*rows);
   return std::move(*rows);
 }
@@ -61,6 +49,7 @@ SqlResult<std::vector<std::optional<Bytes>>> RowReader::FetchSome(std::span<cons
   if (row_keys.empty()) return std::vector<std::optional<Bytes>>();
   auto rows = state_->txn().GetSome(row_keys, record);
   if (!rows.ok()) return state_->TxnError(rows.status());
+  CountRead(rows->size());
   if (state_->before_images != nullptr) state_->before_images->Restore(row_keys, &*rows);
   return std::move(*rows);
 }
@@ -81,7 +70,26 @@ RangeWalker::RangeWalker(const RowReader* reader, const catalog::IndexCodec* ind
     : reader_(reader),
       index_(index),
       is_primary_(index == &reader->codec().primary()),
-      entries_only_(entries_only && !is_primary_) {}
+      entries_only_(entries_only && !is_primary_),
+      first_page_rows_(kFirstPageRows) {
+  if (!is_primary_) keys_.emplace(reader->codec(), *index, reader->access().needed);
+}
+
+void RangeWalker::ExpectRows(size_t rows) {
+  first_page_rows_ = static_cast<uint32_t>(std::clamp<size_t>(rows, 1, kFirstBatchPageRows));
+}
+
+void RangeWalker::SetSkippedColumns(size_t columns) {
+  if (!keys_) keys_.emplace(reader_->codec(), *index_, reader_->access().needed);
+  skips_.emplace(&*keys_, columns);
+  first_page_rows_ = GroupJumps::kShortPageRows;
+}
+
+void RangeWalker::SetDistinctColumns(size_t columns) {
+  if (!keys_) keys_.emplace(reader_->codec(), *index_, reader_->access().needed);
+  distinct_.emplace(&*keys_, columns);
+  first_page_rows_ = GroupJumps::kShortPageRows;
+}
 
 void RangeWalker::Start(Bytes start, Bytes end, bool backward) {
   ranges_.clear();
@@ -91,6 +99,11 @@ void RangeWalker::Start(Bytes start, Bytes end, bool backward) {
 
 void RangeWalker::Start(std::vector<KeyRange> ranges, bool backward) {
   ranges_ = std::move(ranges);
+  if (skips_ && !ranges_.empty()) {
+    // A group that is inserted anywhere may have wanted entries, so the whole index is walked.
+    skips_->SetWanted(std::move(ranges_));
+    ranges_ = {{Bytes(index_->prefix()), wire::PrefixEnd(index_->prefix())}};
+  }
   Begin(backward);
 }
 
@@ -103,7 +116,7 @@ void RangeWalker::Begin(bool backward) {
     read_to_ = backward ? spec_.end : spec_.start;
   }
   done_ = 0;
-  page_rows_ = kFirstPageRows;
+  page_rows_ = first_page_rows_;
   page_.Clear();
   position_ = 0;
 }
@@ -112,6 +125,7 @@ void RangeWalker::StartWithRows(txn::BorrowedPage rows) {
   ranges_.clear();
   Begin(false);
   page_ = std::move(rows);
+  reader_->CountRead(page_.rows.size());
   records_ = false;
 }
 
@@ -180,6 +194,8 @@ SqlStatus RangeWalker::Look() {
   more_ = page_.more;
   if (more_) (spec_.reverse ? spec_.end : spec_.start) = page_.resume;
   const size_t met = page_.rows.size();
+  reader_->CountRead(met);
+  if (skips_) return SkipUnwanted();
   if (several) {
     std::erase_if(page_.rows, [this](const txn::RowView& row) { return !InRanges(row.key); });
   }
@@ -196,9 +212,7 @@ SqlStatus RangeWalker::LoadRowsOfEntries(std::vector<txn::KeyValue> entries) {
   std::vector<Bytes> keys;
   keys.reserve(entries.size());
   for (const txn::KeyValue& entry : entries) {
-    SQL_ASSIGN_OR_RETURN_BASE(Bytes key,
-                              reader_->codec().RowKeyOf(*index_, entry.key, entry.value));
-    keys.push_back(std::move(key));
+    SQL_RETURN_IF_ERROR(keys_->RowKey({entry.key, entry.value}, &keys.emplace_back()));
   }
   SQL_ASSIGN_OR_RETURN(auto found, reader_->FetchSome(keys, txn::ReadRecord::kByCaller));
   for (size_t i = 0; i < found.size(); i++) {
@@ -276,7 +290,7 @@ SqlResult<bool> RangeWalker::NextInto(Datum* row, bool borrow) {
   if (records_) SQL_RETURN_IF_ERROR(RecordRow(at));
   const txn::RowView& found = page_.rows[at];
   if (entries_only_) {
-    SQL_RETURN_IF_ERROR(ReadEntry(found, row));
+    SQL_RETURN_IF_ERROR(keys_->Decode(found, row));
   } else {
     const sql::RowDecoder& decoder = reader_->decoder();
     SQL_RETURN_IF_BASE_ERROR(borrow ? decoder.BorrowValues(found.value, row)
@@ -285,72 +299,49 @@ SqlResult<bool> RangeWalker::NextInto(Datum* row, bool borrow) {
   return true;
 }
 
-SqlStatus RangeWalker::ReadEntry(const txn::RowView& entry, Datum* row) const {
-  SQL_RETURN_IF_BASE_ERROR(index_->DecodeColumns(entry.key, row));
-  SQL_ASSIGN_OR_RETURN_BASE(const Bytes row_key,
-                            reader_->codec().RowKeyOf(*index_, entry.key, entry.value));
-  SQL_RETURN_IF_BASE_ERROR(reader_->codec().primary().DecodeColumns(row_key, row));
-  return {};
-}
-
-SqlResult<sql::RowBatch> RangeWalker::NextBatch(sql::BatchBuffer* buffer) {
+SqlResult<std::span<const txn::RowView>> RangeWalker::Peek() {
   if (position_ == page_.rows.size()) {
     // All rows are wanted, so a short first page would only cost another call.
-    if (is_primary_ && ranges_.size() == 1) page_rows_ = std::max(page_rows_, kFirstBatchPageRows);
-    SQL_ASSIGN_OR_RETURN(const bool more, Refill());
-    if (!more) return sql::RowBatch();
+    if (ranges_.size() == 1 && !may_jump() && first_page_rows_ == kFirstPageRows) {
+      page_rows_ = std::max(page_rows_, kFirstBatchPageRows);
+    }
+    SQL_RETURN_IF_ERROR(Refill().status());
   } else {
     SQL_RETURN_IF_ERROR(reader_->state()->CheckCancelNow());
   }
-  const size_t count = std::min(page_.rows.size() - position_, buffer->rows_max());
+  return std::span<const txn::RowView>(page_.rows).subspan(position_);
+}
+
+SqlStatus RangeWalker::Consume(size_t count) {
   // A row of the primary index records all that lies before it too.
   for (size_t i = is_primary_ ? count - 1 : 0; records_ && i < count; ++i) {
     SQL_RETURN_IF_ERROR(RecordRow(position_ + i));
   }
-  buffer->Reserve(count);
-  const std::span<const txn::RowView> rows = std::span(page_.rows).subspan(position_);
-  SQL_RETURN_IF_BASE_ERROR(DecodeRows(reader_->decoder(), rows, count, buffer));
   position_ += count;
-  return buffer->First(count);
+  return {};
 }
 
-// Within one prefix of equal columns the next column's encodings are ordered, with all NULLs at one
-// end; a bound on that column leaves the NULLs out.
-bool MakeRange(const catalog::IndexCodec& index, const RangeValues& values, Bytes* start,
-               Bytes* end) {
-  for (const Datum& value : values.equal) {
-    if (value.is_null()) return false;
-  }
-  const Bytes prefix = index.KeyOfValues(values.equal);
-  *start = prefix;
-  *end = wire::PrefixEnd(prefix);
-  if (!values.lower.has_value() && !values.upper.has_value()) return true;
-  if ((values.lower.has_value() && values.lower->is_null()) ||
-      (values.upper.has_value() && values.upper->is_null())) {
-    return false;
-  }
-  const sql::KeyColumn& column = index.columns()[values.equal.size()];
-  auto encoded = [&](const Datum& value) {
-    Bytes key = prefix;
-    sql::EncodeKeyColumn(column, value, &key);
-    return key;
-  };
-  const Bytes nulls = encoded(Datum());
-  (column.nulls_first ? *start : *end) = column.nulls_first ? wire::PrefixEnd(nulls) : nulls;
-  // In a descending column the lower value stands at the upper end.
-  const auto& low = column.descending ? values.upper : values.lower;
-  const auto& high = column.descending ? values.lower : values.upper;
-  bool low_inclusive = column.descending ? values.upper_inclusive : values.lower_inclusive;
-  bool high_inclusive = column.descending ? values.lower_inclusive : values.upper_inclusive;
-  if (low.has_value()) {
-    Bytes key = encoded(*low);
-    *start = low_inclusive ? key : wire::PrefixEnd(key);
-  }
-  if (high.has_value()) {
-    Bytes key = encoded(*high);
-    *end = high_inclusive ? wire::PrefixEnd(key) : key;
-  }
-  return *start < *end;
+SqlStatus RangeWalker::SkipGroup(size_t back) {
+  const ByteView key = page_.rows[position_ - 1 - back].key;
+  SQL_ASSIGN_OR_RETURN(const size_t count,
+                       distinct_->CountInGroup(key, std::span(page_.rows).subspan(position_)));
+  position_ += count;
+  if (position_ < page_.rows.size() || !more_) return {};
+  SQL_ASSIGN_OR_RETURN(const bool small, distinct_->HasSmallGroups(page_.rows));
+  if (!small) page_rows_ = distinct_->PageRowsAfterJump();
+  return distinct_->JumpOverGroup(key, &spec_);
+}
+
+SqlStatus RangeWalker::SkipUnwanted() {
+  const size_t met = page_.rows.size();
+  if (met == 0) return {};
+  if (more_) SQL_RETURN_IF_ERROR(skips_->JumpToWanted(page_.rows.back().key, &spec_));
+  SQL_ASSIGN_OR_RETURN(const bool small, skips_->HasSmallGroups(page_.rows));
+  const bool jumped = (spec_.reverse ? spec_.end : spec_.start) != page_.resume;
+  SQL_RETURN_IF_ERROR(skips_->DropUnwanted(&page_.rows));
+  page_rows_ =
+      small || !jumped ? std::min(page_rows_ * 4, kPageRowsMax) : skips_->PageRowsAfterJump();
+  return {};
 }
 
 }  // namespace borealis::executor

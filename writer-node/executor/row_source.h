@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 
+#include "writer-node/executor/skip_scan.h"
 #include "writer-node/executor/state.h"
 
 namespace borealis::executor {
@@ -13,7 +14,14 @@ namespace borealis::executor {
 // Decodes the needed columns of a table's rows into whole rows (others are NULL).
 class RowReader {
  public:
-  RowReader(ExecState* state, const planner::TableAccess& access);
+  // What it reads counts in the profile of `node`, if that is given.
+  RowReader(ExecState* state, const planner::TableAccess& access,
+            const planner::PlanNode* node = nullptr);
+
+  // Notes that storage has handed over so many rows or entries.
+  void CountRead(size_t rows) const {
+    if (rows_read_ != nullptr) *rows_read_ += rows;
+  }
 
   // *row becomes the table's row.
   SqlStatus Decode(ByteView bytes, Row* row) const;
@@ -38,22 +46,27 @@ class RowReader {
   const planner::TableAccess& access_;
   const catalog::TableCodec& codec_;
   sql::RowDecoder own_decoder_;  // for an access that is not of a plan
-};
-
-// [start, end) of one index.
-struct KeyRange {
-  Bytes start;
-  Bytes end;
+  uint64_t* rows_read_ = nullptr;
 };
 
 // A range of keys, or several, walked in pages; yields the table's rows. The page grows from a few
 // rows, for LIMIT, to thousands, or to as many as have a few MiB. Where ranges lie close together
 // it goes over many of them. A serializable transaction records what was handed out and the gaps
-// before it within the ranges, not what a page fetched ahead.
+// before it within the ranges, not what a page fetched ahead. What it jumps over counts as a gap.
 class RangeWalker {
  public:
   // entries_only: see planner::IndexScan::index_only.
   RangeWalker(const RowReader* reader, const catalog::IndexCodec* index, bool entries_only);
+
+  // Makes the first page of each walk only so long.
+  void ExpectRows(size_t rows);
+  // These precede the first Start(); see planner::IndexScan. With skipped columns, the ranges that
+  // Start() is given are those of the columns that follow.
+  void SetSkippedColumns(size_t columns);
+  void SetDistinctColumns(size_t columns);
+  bool may_jump() const { return skips_ || distinct_; }
+  // Returns the decoder of what Peek() returns, or null if that is rows.
+  const IndexKeys* entry_decoder() const { return entries_only_ ? &*keys_ : nullptr; }
 
   void Start(Bytes start, Bytes end, bool backward);
   // Ascending, and apart from each other. Backward they are walked from the last one on.
@@ -65,14 +78,21 @@ class RangeWalker {
   // Stores the needed columns of the next row, and leaves the others alone. With `borrow`, the
   // values are valid until the next call only.
   SqlResult<bool> NextInto(Datum* row, bool borrow);
-  // Does the same for the next few rows; returns none at the end. Requires !entries_only.
-  SqlResult<sql::RowBatch> NextBatch(sql::BatchBuffer* buffer);
+  // Returns the next rows or entries as they are stored, and none at the end.
+  SqlResult<std::span<const txn::RowView>> Peek();
+  // Hands out so many of those, at least one.
+  SqlStatus Consume(size_t count);
+  // With distinct columns, moves past the rows that agree in those with one that was handed out:
+  // the last one, or one that is `back` rows before it.
+  SqlStatus SkipDuplicates(size_t back = 0) { return distinct_ ? SkipGroup(back) : SqlStatus(); }
 
  private:
   void Begin(bool backward);
   // Loads pages until one has a row left. Returns false at the end.
   SqlResult<bool> Refill();
-  SqlStatus ReadEntry(const txn::RowView& entry, Datum* row) const;
+  SqlStatus SkipGroup(size_t back);
+  // Follows the reading of a page in a skip scan.
+  SqlStatus SkipUnwanted();
   // Moves on to the next range, unless the walk stands in one. False: there is none.
   bool Seek();
   bool InRanges(ByteView key) const;
@@ -93,6 +113,9 @@ class RangeWalker {
   const catalog::IndexCodec* const index_;
   const bool is_primary_;
   const bool entries_only_;
+  std::optional<IndexKeys> keys_;  // absent where no key is taken apart
+  std::optional<GroupJumps> skips_, distinct_;
+  uint32_t first_page_rows_;
   std::vector<KeyRange> ranges_;
   txn::ScanSpec spec_;  // from where the walk stands to the end of its last range
   bool more_ = false;
@@ -106,16 +129,5 @@ class RangeWalker {
   Bytes read_to_;
   size_t position_ = 0;
 };
-
-// A bound range of an index: `equal` values of its first columns, then bounds of the next one.
-// False: it is empty (a NULL among the values, or bounds that leave nothing).
-struct RangeValues {
-  std::vector<Datum> equal;
-  std::optional<Datum> lower, upper;
-  bool lower_inclusive = true;
-  bool upper_inclusive = true;
-};
-bool MakeRange(const catalog::IndexCodec& index, const RangeValues& values, Bytes* start,
-               Bytes* end);
 
 }  // namespace borealis::executor

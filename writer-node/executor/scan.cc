@@ -18,8 +18,10 @@ class TableScanOp final : public Operator {
   TableScanOp(ExecState* state, const planner::TableScan& node)
       : state_(state),
         node_(node),
-        reader_(state, node),
-        scan_(node, &reader_, &reader_.codec().primary(), false, node.filter.get()) {}
+        reader_(state, node, &node),
+        scan_(node, &reader_, &reader_.codec().primary(), false, node.filter.get()) {
+    if (node.distinct_columns > 0) scan_.walker().SetDistinctColumns(node.distinct_columns);
+  }
 
   SqlStatus Open() override {
     Bytes prefix(reader_.codec().primary().prefix());
@@ -47,6 +49,10 @@ class TableScanOp final : public Operator {
   bool YieldsBatches() const override { return state_->allows_batches() && !node_.search; }
   SqlResult<sql::RowBatch> NextBatch() override { return scan_.NextBatch(); }
   void OfferGroupSink(PartialGroupSink* sink) override { scan_.set_sink(sink); }
+  void ExpectRows(size_t rows) override { scan_.ExpectRows(rows); }
+  bool OfferFilter(const PushedFilter& filter) override {
+    return !node_.search && node_.distinct_columns == 0 && scan_.OfferFilter(filter);
+  }
 
  private:
   static constexpr size_t kFirstBatch = 32, kBatchMax = 1024;
@@ -94,7 +100,7 @@ class TableScanOp final : public Operator {
 class IndexScanOp final : public Operator {
  public:
   IndexScanOp(ExecState* state, const planner::IndexScan& node)
-      : state_(state), node_(node), reader_(state, node) {
+      : state_(state), node_(node), reader_(state, node, &node) {
     AddConditions(node);
     for (const planner::IndexRange& alternative : node.alternatives) AddConditions(alternative);
     // With several parts, a row is tested once it is known to be new.
@@ -102,6 +108,9 @@ class IndexScanOp final : public Operator {
     for (Part& part : parts_) {
       part.scan = std::make_unique<RangeScan>(node, &reader_, part.index, node.index_only, filter);
     }
+    RangeWalker& walker = parts_[0].scan->walker();
+    if (node.skipped_columns > 0) walker.SetSkippedColumns(node.skipped_columns);
+    if (node.distinct_columns > 0) walker.SetDistinctColumns(node.distinct_columns);
   }
 
   SqlStatus Open() override {
@@ -111,7 +120,8 @@ class IndexScanOp final : public Operator {
     for (Part& part : parts_) {
       std::vector<KeyRange> ranges;
       for (const planner::IndexRange* conditions : part.conditions) {
-        SQL_RETURN_IF_ERROR(AppendKeyRanges(state_, *part.index, *conditions, &ranges));
+        SQL_RETURN_IF_ERROR(
+            AppendKeyRanges(state_, *part.index, *conditions, &ranges, node_.skipped_columns));
       }
       NormalizeKeyRanges(&ranges);
       for (const KeyRange& range : ranges) {
@@ -139,11 +149,13 @@ class IndexScanOp final : public Operator {
     return false;
   }
 
-  bool YieldsBatches() const override {
-    return state_->allows_batches() && parts_.size() == 1 && !node_.index_only;
-  }
+  bool YieldsBatches() const override { return state_->allows_batches() && parts_.size() == 1; }
   SqlResult<sql::RowBatch> NextBatch() override { return parts_[0].scan->NextBatch(); }
   void OfferGroupSink(PartialGroupSink* sink) override { parts_[0].scan->set_sink(sink); }
+  void ExpectRows(size_t rows) override { parts_[0].scan->ExpectRows(rows); }
+  bool OfferFilter(const PushedFilter& filter) override {
+    return parts_.size() == 1 && node_.distinct_columns == 0 && parts_[0].scan->OfferFilter(filter);
+  }
 
  private:
   // What is read by one index.
@@ -178,7 +190,7 @@ class IndexScanOp final : public Operator {
 class PointGetOp final : public Operator {
  public:
   PointGetOp(ExecState* state, const planner::PointGet& node)
-      : state_(state), node_(node), reader_(state, node) {}
+      : state_(state), node_(node), reader_(state, node, &node) {}
 
   SqlStatus Open() override {
     position_ = 0;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "writer-node/executor/batched_input.h"
+#include "writer-node/executor/operator_input.h"
 #include "writer-node/executor/operators.h"
 
 namespace borealis::executor {
@@ -11,28 +12,49 @@ namespace {
 class AppendOp final : public Operator {
  public:
   AppendOp(ExecState* state, const planner::SetOp& node)
-      : left_(Build(state, *node.left)), right_(Build(state, *node.right)) {}
+      : state_(state), left_(state, *node.left), right_(state, *node.right) {}
 
   SqlStatus Open() override {
     on_right_ = false;
-    return left_->Open();
+    return left_.Open();
   }
 
   SqlResult<bool> Next(Row* row) override {
     if (!on_right_) {
-      SQL_ASSIGN_OR_RETURN(const bool more, left_->Next(row));
+      SQL_ASSIGN_OR_RETURN(const bool more, left_.source().Next(row));
       if (more) return true;
       on_right_ = true;
-      SQL_RETURN_IF_ERROR(right_->Open());
+      SQL_RETURN_IF_ERROR(right_.Open());
     }
-    return right_->Next(row);
+    return right_.source().Next(row);
+  }
+
+  bool YieldsBatches() const override { return state_->allows_batches(); }
+  SqlResult<sql::RowBatch> NextBatch() override {
+    if (!on_right_) {
+      SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, left_.Read(true));
+      if (!rows.empty()) return rows;
+      on_right_ = true;
+      SQL_RETURN_IF_ERROR(right_.Open());
+    }
+    return right_.Read(true);
+  }
+
+  void ExpectRows(size_t rows) override {
+    left_.source().ExpectRows(rows);
+    right_.source().ExpectRows(rows);
+  }
+  bool OfferFilter(const PushedFilter& filter) override {
+    const bool on_left = left_.source().OfferFilter(filter);
+    return right_.source().OfferFilter(filter) || on_left;
   }
 
   bool on_right() const { return on_right_; }
 
  private:
-  OperatorPtr left_;
-  OperatorPtr right_;
+  ExecState* const state_;
+  OperatorInput left_;
+  OperatorInput right_;
   bool on_right_ = false;
 };
 
@@ -137,6 +159,7 @@ class CountingSetOp final : public Operator {
 
 OperatorPtr MakeOperator(ExecState* state, const planner::SetOp& node) {
   if (node.op != parser::SetOp::kUnion) return std::make_unique<CountingSetOp>(state, node);
+  if (node.all && !node.order.empty()) return MakeMergeAppend(state, node);
   if (node.all) return std::make_unique<AppendOp>(state, node);
   return std::make_unique<UnionOp>(state, node);
 }

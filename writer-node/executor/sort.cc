@@ -40,17 +40,17 @@ class SortOp final : public Operator {
         sorter_(state, RowLess(node.keys, TypesOf(node.child->columns))) {}
 
   SqlStatus Open() override {
-    SQL_ASSIGN_OR_RETURN(const auto limit, EvalCount(state_, node_.limit, true));
-    SQL_ASSIGN_OR_RETURN(const auto offset, EvalCount(state_, node_.offset, false));
-    sorter_.Reset(limit.has_value()
-                      ? static_cast<size_t>(*limit) + static_cast<size_t>(offset.value_or(0))
-                      : SIZE_MAX);
+    SQL_ASSIGN_OR_RETURN(const size_t keep, EvalRowsToKeep(state_, node_));
+    sorter_.Reset(keep);
     SQL_RETURN_IF_ERROR(child_->Open());
     SQL_RETURN_IF_ERROR(child_->YieldsBatches() ? AddBatches() : AddRows());
     return sorter_.Sort();
   }
 
   SqlResult<bool> Next(Row* row) override { return sorter_.Next(row); }
+  bool OfferFilter(const PushedFilter& filter) override {
+    return node_.limit == nullptr && child_->OfferFilter(filter);
+  }
 
  private:
   SqlStatus AddRows() {
@@ -81,7 +81,14 @@ class SortOp final : public Operator {
 }  // namespace
 
 OperatorPtr MakeOperator(ExecState* state, const planner::Sort& node) {
+  if (node.presorted > 0) return MakeIncrementalSort(state, node);
   return std::make_unique<SortOp>(state, node);
+}
+
+SqlResult<size_t> EvalRowsToKeep(ExecState* state, const planner::Sort& node) {
+  SQL_ASSIGN_OR_RETURN(const auto limit, EvalCount(state, node.limit, true));
+  SQL_ASSIGN_OR_RETURN(const auto offset, EvalCount(state, node.offset, false));
+  return limit ? static_cast<size_t>(*limit) + static_cast<size_t>(offset.value_or(0)) : SIZE_MAX;
 }
 
 SqlResult<std::optional<int64_t>> EvalCount(ExecState* state, const sql::ExprPtr& expr,

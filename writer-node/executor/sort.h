@@ -46,5 +46,7 @@ SqlStatus SortRows(ExecState* state, const RowLess& less, std::vector<Row>* rows
 
 // Returns the value of LIMIT or OFFSET; none for NULL. 2201W and 2201X if it is negative.
 SqlResult<std::optional<int64_t>> EvalCount(ExecState* state, const sql::ExprPtr& expr, bool limit);
+// Returns how many of the first rows the parent of a sort may read; SIZE_MAX without a limit.
+SqlResult<size_t> EvalRowsToKeep(ExecState* state, const planner::Sort& node);
 
 }  // namespace borealis::executor

@@ -12,6 +12,7 @@
 #include "common/sql/expr.h"
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/executor/executor.h"
+#include "writer-node/executor/pushed_filter.h"
 #include "writer-node/executor/row_store.h"
 #include "writer-node/txn/follow_scope.h"
 
@@ -38,13 +39,20 @@ class Operator {
   // False at the end. The row is overwritten; its storage is reused from call to call.
   virtual SqlResult<bool> Next(Row* row) = 0;
 
-  // Batches are computed ahead of their use, so they are only for a parent that reads all rows. It
-  // calls NextBatch() instead of Next() for a whole opening, and only if YieldsBatches().
+  // Batches are computed ahead of their use, so they are for a parent that expects to read all
+  // rows, and only if YieldsBatches(). Within an opening it may change from Next() to NextBatch(),
+  // but not back.
   virtual bool YieldsBatches() const { return false; }
   // Returns an empty batch at the end.
   virtual SqlResult<sql::RowBatch> NextBatch() { return sql::InternalError("no batches here"); }
   // Lets a parallel scan pass groups to its parent instead of their rows (range_scan.h).
   virtual void OfferGroupSink(PartialGroupSink* /*sink*/) {}
+  // Says before Open() that the parent will probably stop after so many rows, so that reading far
+  // ahead is a waste. It may still ask for more.
+  virtual void ExpectRows(size_t /*rows*/) {}
+  // Allows it, before the first Open(), to leave out rows that the filter rejects. Returns whether
+  // it may make use of that; it then borrows the filter's keys.
+  virtual bool OfferFilter(const PushedFilter& /*filter*/) { return false; }
 };
 using OperatorPtr = std::unique_ptr<Operator>;
 

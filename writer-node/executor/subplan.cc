@@ -42,10 +42,13 @@ SqlResult<bool> CompareOneRow(const sql::Expr& expr, sql::EvalContext& context, 
 
 }  // namespace
 
-SqlStatus ExecState::SubplanState::Open(const Datum* row) {
+SqlStatus ExecState::SubplanState::Open(const Datum* row, bool one_row) {
   SQL_RETURN_IF_ERROR(state_->CheckCancel());
   SQL_RETURN_IF_ERROR(state_->Bind(subplan_.bindings, row));
-  if (root_ == nullptr) root_ = Build(state_, *subplan_.plan);
+  if (root_ == nullptr) {
+    root_ = Build(state_, *subplan_.plan);
+    if (one_row) root_->ExpectRows(1);
+  }
   return root_->Open();
 }
 
@@ -75,7 +78,7 @@ SqlStatus ExecState::SubplanState::Run(const sql::Expr& expr, sql::EvalContext& 
 }
 
 SqlResult<Datum> ExecState::SubplanState::Compute(const sql::Expr& expr, const Datum* row) {
-  SQL_RETURN_IF_ERROR(Open(row));
+  SQL_RETURN_IF_ERROR(Open(row, expr.subplan_kind == sql::SubplanKind::kExists));
   if (expr.subplan_kind == sql::SubplanKind::kArray) return CollectArray(expr);
   Row first, second;
   SQL_ASSIGN_OR_RETURN(bool more, root_->Next(&first));

@@ -17,7 +17,7 @@ struct ExecState::SubplanState {
   SqlStatus Run(const sql::Expr& expr, sql::EvalContext& context, const Datum* row, Datum* out);
 
  private:
-  SqlStatus Open(const Datum* row);
+  SqlStatus Open(const Datum* row, bool one_row = false);
   SqlResult<Datum> Compute(const sql::Expr& expr, const Datum* row);
   SqlResult<Datum> CollectArray(const sql::Expr& expr);
   // Each returns, for ANY, whether the comparison holds for some row, and for ALL whether it fails

@@ -40,6 +40,8 @@ class FilterOp final : public Operator {
       if (rows.empty() || !passed.empty()) return passed;
     }
   }
+  void ExpectRows(size_t rows) override { child_->ExpectRows(rows); }
+  bool OfferFilter(const PushedFilter& filter) override { return child_->OfferFilter(filter); }
 
  private:
   ExecState* const state_;
@@ -74,6 +76,11 @@ class ProjectOp final : public Operator {
                                         : state_->EvalAll(node_.exprs, input_.data(), row));
     return true;
   }
+  void ExpectRows(size_t rows) override { child_->ExpectRows(rows); }
+  bool OfferFilter(const PushedFilter& filter) override {
+    const std::optional<size_t> slot = SlotOfPlainColumn(*node_.exprs[filter.slot]);
+    return slot && child_->OfferFilter(filter.At(*slot));
+  }
 
  private:
   SqlStatus Probe(Row* row) {
@@ -105,6 +112,12 @@ class LimitOp final : public Operator {
     SQL_ASSIGN_OR_RETURN(auto offset, EvalCount(state_, node_.offset, false));
     skip_ = offset.value_or(0);
     given_ = 0;
+    // Far beyond this many, reading ahead is no waste.
+    constexpr int64_t kManyRows = 1 << 20;
+    if (limit_) {
+      child_->ExpectRows(
+          static_cast<size_t>(std::min(*limit_, kManyRows) + std::min(skip_, kManyRows)));
+    }
     return limit_ == 0 ? SqlStatus() : child_->Open();
   }
   SqlResult<bool> Next(Row* row) override {
@@ -163,6 +176,7 @@ class SortedDistinctOp final : public Operator {
       return true;
     }
   }
+  void ExpectRows(size_t rows) override { child_->ExpectRows(rows); }
 
  private:
   OperatorPtr child_;
