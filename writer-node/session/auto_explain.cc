@@ -40,10 +40,19 @@ std::string WithoutOuterList(std::string_view json) {
   return object;
 }
 
+// Code that runs as another role may have read values that the client must not see, and a custom
+// plan shows them. Any role can lower client_min_messages, so that setting is no protection.
+bool MaySeeNestedPlan(const SessionParts& session) {
+  const catalog::SnapshotPtr snapshot = session.runner.StatementCatalog();
+  return catalog::RoleAccess(*snapshot, session.role.of_session())
+      .HasPrivilegesOf(session.role.current());
+}
+
 }  // namespace
 
-WatchedExecution::WatchedExecution(const SessionParts* session)
+WatchedExecution::WatchedExecution(const SessionParts* session, bool client_may_see)
     : session_(*session),
+      client_may_see_(client_may_see),
       threshold_(std::chrono::milliseconds(session->settings.Int(SettingId::kExplainMinDuration))) {
   const Settings& settings = session_.settings;
   options_.analyze = settings.Bool(SettingId::kExplainAnalyze);
@@ -72,7 +81,7 @@ void WatchedExecution::Finish(const planner::Plan& plan, std::string_view query_
   }
   if (options_.format == parser::ExplainFormat::kJson) explained = WithoutOuterList(explained);
   Log(explained);
-  SendToClient(explained);
+  if (client_may_see_) SendToClient(explained);
 }
 
 // The level is info because warnings are folded.
@@ -113,7 +122,7 @@ std::unique_ptr<WatchedExecution> AutoExplain::Watch(bool nested) {
   const Settings& settings = session_.settings;
   if (settings.Int(SettingId::kExplainMinDuration) < 0) return nullptr;
   if ((nested && !settings.Bool(SettingId::kExplainNested)) || !IsSampled()) return nullptr;
-  return std::make_unique<WatchedExecution>(&session_);
+  return std::make_unique<WatchedExecution>(&session_, !nested || MaySeeNestedPlan(session_));
 }
 
 bool AutoExplain::IsSampled() {

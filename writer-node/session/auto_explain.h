@@ -16,7 +16,7 @@ struct SessionParts;
 class WatchedExecution {
  public:
   // Reads the settings, which hold for the whole execution.
-  explicit WatchedExecution(const SessionParts* session);
+  WatchedExecution(const SessionParts* session, bool client_may_see);
 
   // Returns what the execution must fill; null without auto_explain.log_analyze.
   planner::Profile* profile() { return options_.analyze ? &profile_ : nullptr; }
@@ -39,6 +39,7 @@ class WatchedExecution {
   void SendToClient(const std::string& explained) const;
 
   const SessionParts& session_;
+  const bool client_may_see_;
   const env::Duration threshold_;
   parser::ExplainStmt options_;
   planner::Profile profile_;
