@@ -15,6 +15,7 @@ from .database import Answer, Database, Query
 from .servers import Servers
 from .tpc import Benchmark
 
+DIVISION_BY_ZERO = "22012"
 ACTIONS = {
     "run": "compare rows and times; a server that is started here is loaded first",
     "load": "replace the benchmark's database on the servers whose URIs are given",
@@ -79,6 +80,9 @@ class Comparison:
             return False, "TIMED OUT" + (", as did PostgreSQL" if expected.timed_out else "")
         if expected.timed_out and not actual.sqlstate:
             return True, "rows not checked: PostgreSQL timed out"
+        # At a small scale, some queries divide by a sum of zero.
+        if expected.sqlstate == actual.sqlstate == DIVISION_BY_ZERO:
+            return True, f"not counted: {actual.message} on both"
         if expected.sqlstate:
             return False, f"FAILED on PostgreSQL: {expected.message}; here: {actual.message}"
         wrong = answers.difference(query.sql, expected, actual, self.reference)
@@ -94,7 +98,7 @@ class Comparison:
             right, remark = self.check(query, expected, actual)
             if not right:
                 failed.append(query.name)
-            if right or actual.timed_out:
+            if (right and not actual.sqlstate) or actual.timed_out:
                 ratios[query.name] = actual.ms / expected.ms
             times = f"{expected.ms:15.1f}{actual.ms:13.1f}{actual.ms / expected.ms:8.2f}"
             print(f"{query.name:6}{len(actual.rows):7}{times}  {remark}".rstrip(), flush=True)
