@@ -38,6 +38,7 @@ constexpr Parameter kParameters[] = {
     {"table", "log_autovacuum_min_duration", 'i', -1},
     {"table", "vacuum_index_cleanup", 'e'},
     {"table", "vacuum_truncate", 'b'},
+    {"table", "columnar", 'b'},
     {"view", "check_option", 'e'},
     {"view", "security_barrier", 'b'},
     {"view", "security_invoker", 'b'},

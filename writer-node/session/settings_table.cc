@@ -114,6 +114,8 @@ void AddOwn(std::vector<SettingDefinition>* all) {
               "or conflicts fail at COMMIT."),
        Choice(kOther, "borealis.parallel_query", "on", {"on", "off", "force"},
               "Whether storage members run large scans; force has them run all that they can."),
+       Choice(kOther, "borealis.columns", "on", {"on", "off", "force"},
+              "Whether those scans read column segments; force builds missing ones first."),
        Milliseconds(kQuorumWait, "borealis.quorum_wait", "10000",
                     "How long to wait for a majority of the storage members.", 1),
        Number(kRetriesMax, "borealis.retries_max", "100", 0, 1000,

@@ -292,6 +292,10 @@ std::vector<std::unique_ptr<Engine>>& IdleEngines() {
 
 }  // namespace
 
+void DropIdleEngines() {
+  IdleEngines().clear();
+}
+
 Searcher::Searcher() = default;
 Searcher::Searcher(Searcher&&) noexcept = default;
 Searcher& Searcher::operator=(Searcher&&) noexcept = default;

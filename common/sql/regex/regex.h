@@ -53,4 +53,7 @@ class Searcher {
   std::unique_ptr<Engine> engine_;
 };
 
+// Frees the patterns that this thread has kept compiled.
+void DropIdleEngines();
+
 }  // namespace borealis::sql::regex
