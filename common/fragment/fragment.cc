@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/fragment/costly_calls.h"
 #include "common/fragment/portable.h"
 #include "common/sql/functions.h"
 
@@ -16,9 +17,11 @@ constexpr ExprKind kWrittenKinds[] = {
     ExprKind::kConst,    ExprKind::kColumn, ExprKind::kCall,     ExprKind::kAnd,
     ExprKind::kOr,       ExprKind::kNot,    ExprKind::kIsNull,   ExprKind::kBooleanTest,
     ExprKind::kDistinct, ExprKind::kCase,   ExprKind::kCoalesce, ExprKind::kNullIf,
-    ExprKind::kGreatest, ExprKind::kLeast,  ExprKind::kInList,   ExprKind::kRelabel};
+    ExprKind::kGreatest, ExprKind::kLeast,  ExprKind::kInList,   ExprKind::kRelabel,
+    ExprKind::kIoCast};
 constexpr size_t kColumnsMax = 2048, kCallsMax = 256, kRestKeysMax = 1024;
 constexpr uint8_t kAggregatesFlag = 1, kUnicodeFlag = 2;
+constexpr uint8_t kDescendingFlag = 1, kNullsFirstFlag = 2;
 
 void PutExpr(const sql::Expr& node, Bytes* out) {
   PutU8(out, static_cast<uint8_t>(std::ranges::find(kWrittenKinds, node.kind) - kWrittenKinds));
@@ -41,6 +44,18 @@ void PutExprs(const std::vector<sql::ExprPtr>& nodes, Bytes* out) {
   for (const sql::ExprPtr& node : nodes) PutExpr(*node, out);
 }
 
+void PutHints(const Fragment& fragment, Bytes* out) {
+  PutU8(out, static_cast<uint8_t>(fragment.column_use));
+  PutU8(out, static_cast<uint8_t>(fragment.reduction));
+  if (fragment.reduction != Reduction::kNone) PutExprs(fragment.keys, out);
+  if (fragment.reduction != Reduction::kTop) return;
+  for (const KeyOrder& order : fragment.order) {
+    PutU8(out, static_cast<uint8_t>((order.descending ? kDescendingFlag : 0) |
+                                    (order.nulls_first ? kNullsFirstFlag : 0)));
+  }
+  PutU32(out, fragment.limit);
+}
+
 // Each method returns false for input that is malformed or not portable.
 class FragmentReader {
  public:
@@ -54,17 +69,39 @@ class FragmentReader {
     if (flags > (kAggregatesFlag | kUnicodeFlag) || !Columns() || !Condition(&out->filter)) {
       return false;
     }
-    if (!out->aggregates) return in_.done();
-    const auto opaque = [](const sql::ExprPtr& key) { return key->type.oid == kOpaque; };
-    if (!List(1, &out->keys) || std::ranges::any_of(out->keys, opaque)) return false;
-    const uint64_t calls = in_.Varint();
-    if (calls > kCallsMax) return false;
-    out->calls.resize(calls);
-    return std::ranges::all_of(out->calls, [this](Call& call) { return ReadCall(&call); }) &&
-           in_.done();
+    if (out->aggregates && !(Keys(out) && Calls(out))) return false;
+    return (out->version == kOldestFragmentVersion || Hints(out)) && in_.done();
   }
 
  private:
+  bool Keys(Fragment* out) {
+    const auto portable = [](const sql::ExprPtr& key) { return IsPortableKey(*key); };
+    return List(1, &out->keys) && std::ranges::all_of(out->keys, portable);
+  }
+
+  bool Calls(Fragment* out) {
+    const uint64_t calls = in_.Varint();
+    if (calls > kCallsMax) return false;
+    out->calls.resize(calls);
+    return std::ranges::all_of(out->calls, [this](Call& call) { return ReadCall(&call); });
+  }
+
+  bool Hints(Fragment* out) {
+    out->column_use = static_cast<ColumnUse>(in_.U8());
+    out->reduction = static_cast<Reduction>(in_.U8());
+    if (out->column_use > ColumnUse::kBuildNow || out->reduction > Reduction::kTop) return false;
+    if (out->reduction == Reduction::kNone) return true;
+    if (out->aggregates || !Keys(out) || out->keys.empty()) return false;
+    if (out->reduction == Reduction::kDistinct) return true;
+    while (out->order.size() < out->keys.size()) {
+      const uint8_t flags = in_.U8();
+      if (flags > (kDescendingFlag | kNullsFirstFlag)) return false;
+      out->order.push_back({(flags & kDescendingFlag) != 0, (flags & kNullsFirstFlag) != 0});
+    }
+    out->limit = in_.U32();
+    return out->limit >= 1 && out->limit <= kTopRowsMax;
+  }
+
   bool Columns() {
     const uint64_t count = in_.Varint();
     if (count > kColumnsMax) return false;
@@ -127,37 +164,43 @@ class FragmentReader {
     node.negated = flags % 2 != 0;
     node.test = static_cast<sql::BooleanTest>(flags / 2);
     node.function = sql::FindFunction(in_.U32());
+    if (IsRegexOperator(node.function) && ++regexes_ > kRegexesMax) return false;
     return List(depth + 1, &node.args) && IsPortableNode(node);
   }
 
   ByteReader in_;
   std::vector<sql::RowColumn>* columns_ = nullptr;
   size_t nodes_ = 0;
+  size_t regexes_ = 0;
 };
 
 }  // namespace
 
 Bytes EncodeFragment(const Fragment& fragment) {
   Bytes out;
-  PutU8(&out, kFragmentVersion);
+  PutU8(&out, fragment.version);
   PutU8(&out, static_cast<uint8_t>((fragment.aggregates ? kAggregatesFlag : 0) |
                                    (fragment.unicode ? kUnicodeFlag : 0)));
   PutVarint(&out, fragment.columns.size());
   for (const sql::RowColumn& column : fragment.columns) {
     PutU32(&out, column.id.value());
-    PutU32(&out, column.type.oid);
+    const bool known =
+        fragment.version > kOldestFragmentVersion || column.type.oid != sql::oid::kJsonb;
+    PutU32(&out, known ? column.type.oid : kOpaque);
     PutU32(&out, column.added);
     sql::EncodeDatum(column.missing, &out);
   }
   PutOptionalExpr(fragment.filter, &out);
-  if (!fragment.aggregates) return out;
-  PutExprs(fragment.keys, &out);
-  PutVarint(&out, fragment.calls.size());
+  if (fragment.aggregates) {
+    PutExprs(fragment.keys, &out);
+    PutVarint(&out, fragment.calls.size());
+  }
   for (const Call& call : fragment.calls) {
     PutU32(&out, call.aggregate->oid);
     PutExprs(call.args, &out);
     PutOptionalExpr(call.filter, &out);
   }
+  if (fragment.version > kOldestFragmentVersion) PutHints(fragment, &out);
   return out;
 }
 
@@ -166,10 +209,11 @@ Result<Fragment> DecodeFragment(ByteView bytes) {
   if (bytes.empty() || bytes.size() > kFragmentBytesMax) {
     return InvalidArgument("the fragment is empty or too long");
   }
-  if (const auto version = static_cast<uint8_t>(bytes[0]); version != kFragmentVersion) {
-    return Unsupported("fragment version " + std::to_string(version));
-  }
   Fragment fragment;
+  fragment.version = static_cast<uint8_t>(bytes[0]);
+  if (fragment.version < kOldestFragmentVersion || fragment.version > kFragmentVersion) {
+    return Unsupported("fragment version " + std::to_string(fragment.version));
+  }
   if (!FragmentReader(bytes.substr(1)).Read(&fragment)) {
     return InvalidArgument("the fragment is malformed, or has parts that members do not run");
   }
@@ -206,6 +250,11 @@ Bytes EncodeFragmentReply(const Reply& reply) {
   PutVarint(&out, reply.rest.size());
   for (const ByteView key : reply.rest) PutString(&out, key);
   PutString(&out, reply.records);
+  if (!reply.counts) return out;
+  PutVarint(&out, reply.counts->rows);
+  PutVarint(&out, reply.counts->column_rows);
+  PutVarint(&out, reply.counts->skipped_segments);
+  PutU8(&out, reply.counts->covered ? 1 : 0);
   return out;
 }
 
@@ -218,6 +267,7 @@ Result<Reply> DecodeFragmentReply(ByteView payload) {
     reply.rest.push_back(in.String());
   }
   reply.records = in.String();
+  if (in.left() > 0) reply.counts = {in.Varint(), in.Varint(), in.Varint(), in.U8() != 0};
   if (!in.done() || keys > kRestKeysMax ||
       std::ranges::adjacent_find(reply.rest, std::greater_equal<>()) != reply.rest.end()) {
     return Corruption("the fragment reply is malformed");

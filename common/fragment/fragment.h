@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "common/base/bytes.h"
@@ -16,8 +17,30 @@
 namespace borealis::fragment {
 
 // Raise it when the format, a saved state or the result of a portable function changes. A member
-// refuses every other version, and the writer then scans for itself.
-inline constexpr uint8_t kFragmentVersion = 1;
+// refuses a newer version, and the writer then sends the oldest one.
+inline constexpr uint8_t kFragmentVersion = 2;
+inline constexpr uint8_t kOldestFragmentVersion = 1;
+
+// What a member does about column segments (docs/design/columns.md).
+enum class ColumnUse : uint8_t {
+  kIgnore,
+  kRead,      // reads those that it has
+  kBuild,     // also builds the missing ones in the background
+  kBuildNow,  // builds the missing ones before it reads
+};
+
+// Which of the rows that pass the filter are needed. A member may return others too.
+enum class Reduction : uint8_t {
+  kNone,
+  kDistinct,  // the first of those with equal keys
+  kTop,       // the first `limit` in the order of the keys
+};
+inline constexpr uint32_t kTopRowsMax = 10000;
+
+struct KeyOrder {
+  bool descending = false;
+  bool nulls_first = false;
+};
 
 struct Call {
   const sql::Aggregate* aggregate = nullptr;
@@ -30,12 +53,19 @@ struct Fragment {
   std::vector<sql::RowColumn> columns;  // by rising id
   sql::ExprPtr filter;                  // may be null
   bool aggregates = false;
-  std::vector<sql::ExprPtr> keys;
+  std::vector<sql::ExprPtr> keys;  // of the groups, or of the reduction
   std::vector<Call> calls;
   bool unicode = false;  // SessionContext::UnicodeAware()
+
+  // The fields below only save work, and version 1 leaves them out.
+  uint8_t version = kFragmentVersion;
+  ColumnUse column_use = ColumnUse::kRead;
+  Reduction reduction = Reduction::kNone;  // requires !aggregates
+  std::vector<KeyOrder> order;             // of kTop, parallel to `keys`
+  uint32_t limit = 0;                      // of kTop, from 1 to kTopRowsMax
 };
 Bytes EncodeFragment(const Fragment& fragment);
-// Checks all that the evaluator takes for granted. kUnsupported for another version, else
+// Checks all that the evaluator takes for granted. kUnsupported for an unknown version, else
 // kInvalidArgument.
 Result<Fragment> DecodeFragment(ByteView bytes);
 
@@ -43,12 +73,23 @@ Result<Fragment> DecodeFragment(ByteView bytes);
 struct Request {
   Version version;
   ByteView start;
-  ByteView end;           // exclusive
-  uint32_t rows_max = 0;  // to read before the member stops and says where to go on
-  ByteView fragment;      // encoded
+  ByteView end;  // exclusive
+  // How many rows the member reads before it stops and says where to go on. With 0 and a fragment
+  // of version 2 the request is a probe: the member reads nothing, and says what its segments
+  // cover.
+  uint32_t rows_max = 0;
+  ByteView fragment;  // encoded
 };
 Bytes EncodeFragmentRequest(const Request& request);
 Result<Request> DecodeFragmentRequest(ByteView payload);
+
+// What a member has read; in the reply to a probe, what it could read.
+struct RowCounts {
+  uint64_t rows = 0;
+  uint64_t column_rows = 0;       // those of `rows` that are from column segments
+  uint64_t skipped_segments = 0;  // that their minima and maxima have ruled out
+  bool covered = false;           // of a probe: segments cover the whole range
+};
 
 // The payload of kFragmentReply. Decoding borrows from it.
 struct Reply {
@@ -59,6 +100,7 @@ struct Reply {
   // In key order, each a varint length and then either a row in the stored format, or a group: its
   // keys and the saved state of each call, as EncodeDatum() writes them.
   ByteView records = {};
+  std::optional<RowCounts> counts = {};  // only for a fragment of version 2
 };
 Bytes EncodeFragmentReply(const Reply& reply);
 Result<Reply> DecodeFragmentReply(ByteView payload);

@@ -19,15 +19,17 @@ struct Sample {
   sql::TypeOid type;
   const char* values[2];
 };
-constexpr Sample kSamples[] = {{oid::kInt4, {"3", "-2147483648"}},
-                               {oid::kInt8, {"7", "9223372036854775807"}},
-                               {oid::kText, {"year", "Größe %_\\"}},
-                               {oid::kNumeric, {"1.50", "NaN"}},
-                               {oid::kFloat8, {"0.25", "-Infinity"}},
-                               {oid::kBool, {"t", "f"}},
-                               {oid::kDate, {"2024-02-29", "infinity"}},
-                               {oid::kTimestamp, {"2024-02-29 12:00", "294276-12-31 23:59"}},
-                               {oid::kBytea, {"\\x00", "\\xff80"}}};
+constexpr Sample kSamples[] = {
+    {oid::kInt4, {"3", "-2147483648"}},
+    {oid::kInt8, {"7", "9223372036854775807"}},
+    {oid::kText, {"year", "Größe %_\\"}},
+    {oid::kNumeric, {"1.50", "NaN"}},
+    {oid::kFloat8, {"0.25", "-Infinity"}},
+    {oid::kBool, {"t", "f"}},
+    {oid::kDate, {"2024-02-29", "infinity"}},
+    {oid::kTimestamp, {"2024-02-29 12:00", "294276-12-31 23:59"}},
+    {oid::kBytea, {"\\x00", "\\xff80"}},
+    {oid::kJsonb, {R"({"year": [1.5, {"a": null}]})", R"([[], "ö", 1e100, true])"}}};
 
 std::vector<sql::RowColumn> SampleColumns() {
   std::vector<sql::RowColumn> columns;
@@ -91,16 +93,35 @@ void FuzzOne(ByteView input) {
 std::vector<Bytes> FuzzSeeds() {
   std::vector<Bytes> seeds = {
       FuzzInput(1, fragment::EncodeFragmentRequest({Version(7), "a", "b", 100, "fragment"})),
-      FuzzInput(2, fragment::EncodeFragmentReply({9, {"a", "b"}, "records"}))};
+      FuzzInput(2, fragment::EncodeFragmentReply({9, {"a", "b"}, "records"})),
+      FuzzInput(2, fragment::EncodeFragmentReply({9, {}, "", fragment::RowCounts{3, 2, 1, true}}))};
+  for (const auto reduction : {fragment::Reduction::kDistinct, fragment::Reduction::kTop}) {
+    fragment::Fragment seed;
+    seed.columns = SampleColumns();
+    seed.keys = ColumnsFor({oid::kNumeric, oid::kText});
+    seed.reduction = reduction;
+    seed.order = {{true, false}, {false, true}};
+    seed.limit = 3;
+    seeds.push_back(FuzzInput(0, fragment::EncodeFragment(seed)));
+  }
   for (const sql::Function& function : sql::AllFunctions()) {
     auto call = std::make_unique<sql::Expr>(sql::ExprKind::kCall);
     call->function = &function;
     call->type = {function.result};
     call->args = ColumnsFor(function.args);
+    if (!fragment::IsPortableNode(*call) && call->args.size() == 2) {
+      // Some calls are portable only with a constant.
+      const Sample& sample = kSamples[call->args[1]->slot];
+      call->args[1] =
+          sql::MakeConst({sample.type}, *sql::TextInput({sample.type}, sample.values[0]));
+    }
     if (!fragment::IsPortableNode(*call)) continue;
     fragment::Fragment seed;
     seed.columns = SampleColumns();
-    seed.aggregates = function.result != oid::kBool;
+    if (function.result == oid::kJsonb) {
+      call = sql::MakeUnary(sql::ExprKind::kIsNull, std::move(call), {oid::kBool});
+    }
+    seed.aggregates = call->type.oid != oid::kBool;
     (seed.aggregates ? seed.keys.emplace_back() : seed.filter) = std::move(call);
     seeds.push_back(FuzzInput(0, fragment::EncodeFragment(seed)));
   }

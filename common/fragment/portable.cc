@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/fragment/costly_calls.h"
 #include "common/sql/collation.h"
 #include "common/sql/functions.h"
 #include "common/sql/io.h"
@@ -18,9 +19,12 @@ using sql::ExprPtr;
 using sql::TypeOid;
 
 constexpr TypeOid kPortableTypes[] = {
-    oid::kBool,    oid::kInt2, oid::kInt4,      oid::kInt8,       oid::kFloat4, oid::kFloat8,
-    oid::kNumeric, oid::kText, oid::kVarchar,   oid::kBpchar,     oid::kBytea,  oid::kUuid,
-    oid::kDate,    oid::kTime, oid::kTimestamp, oid::kTimestamptz};
+    oid::kBool,    oid::kInt2, oid::kInt4,      oid::kInt8,        oid::kFloat4, oid::kFloat8,
+    oid::kNumeric, oid::kText, oid::kVarchar,   oid::kBpchar,      oid::kBytea,  oid::kUuid,
+    oid::kDate,    oid::kTime, oid::kTimestamp, oid::kTimestamptz, oid::kJsonb};
+// Text can be cast to these, as is usual after `->>`.
+constexpr TypeOid kParsedTypes[] = {oid::kBool, oid::kInt2,   oid::kInt4,
+                                    oid::kInt8, oid::kFloat8, oid::kNumeric};
 // These give the same results under every collation that orders by bytes.
 constexpr std::string_view kComparisons[] = {"=", "<>", "<", "<=", ">", ">=", "~~", "!~~"};
 constexpr std::string_view kOtherOperators[] = {"+", "-", "*",  "/",   "%",    "&",
@@ -60,6 +64,7 @@ bool Takes(std::span<const TypeOid> parameters, std::span<const ExprPtr> args) {
 bool IsPortableFunction(const sql::Function* f) {
   return f != nullptr && f->schema.empty() && f->body != nullptr && !f->variadic && f->strict &&
          f->volatility == sql::Volatility::kImmutable && Among(kPortableTypes, f->result) &&
+         !Among(f->args, oid::kJsonb) &&
          (Among(kComparisons, f->op) || Among(kOtherOperators, f->op) ||
           Among(kPortableFunctions, f->name));
 }
@@ -126,7 +131,7 @@ bool IsPortableValue(TypeOid type, const Datum& value) {
   }
   if (type == oid::kNumeric) return value.encoded_numeric().size() <= kNumericBytesMax;
   if (type == oid::kUuid) return value.string_value().size() == 16;
-  return value.kind() != sql::DatumKind::kString || type == oid::kBytea ||
+  return value.kind() != sql::DatumKind::kString || type == oid::kBytea || type == oid::kJsonb ||
          sql::IsValidText(value.string_value());
 }
 
@@ -141,8 +146,11 @@ bool IsPortableNode(const Expr& node) {
       return count == 0 && IsPortableValue(type, node.value) &&
              node.value.memory_bytes() <= kConstantBytesMax;
     case ExprKind::kCall:
-      return IsPortableFunction(node.function) && Widens(node.function->result, type) &&
-             Takes(node.function->args, node.args);
+      return (IsPortableFunction(node.function) || IsBoundedCall(node)) &&
+             Widens(node.function->result, type) && Takes(node.function->args, node.args);
+    case ExprKind::kIoCast:
+      return count == 1 && Among(kParsedTypes, type) && AllWiden(node.args, oid::kText) &&
+             sql::HasColumns(*node.args[0]);
     case ExprKind::kAnd:
     case ExprKind::kOr:
       return boolean && count >= 2 && AllWiden(node.args, oid::kBool);
@@ -162,12 +170,16 @@ bool IsPortableNode(const Expr& node) {
     case ExprKind::kCoalesce:
     case ExprKind::kGreatest:
     case ExprKind::kLeast:
-      return count >= 1 && AllWiden(node.args, type);
+      return count >= 1 && type != oid::kJsonb && AllWiden(node.args, type);
     case ExprKind::kRelabel:
       return count == 1 && AllWiden(node.args, type);
     default:
       return false;
   }
+}
+
+bool IsPortableKey(const Expr& key) {
+  return key.type.oid != kOpaque && key.type.oid != oid::kJsonb;
 }
 
 bool IsPortableCall(const Call& call) {
@@ -176,6 +188,26 @@ bool IsPortableCall(const Call& call) {
   if (call.filter != nullptr && call.filter->type.oid != oid::kBool) return false;
   const bool takes_any = aggregate->args.size() == 1 && aggregate->args[0] == oid::kAny;
   return takes_any ? call.args.size() == 1 : Takes(aggregate->args, call.args);
+}
+
+bool FitsOldestVersion(const Fragment& fragment) {
+  bool fits = true;
+  const auto check = [&fits](const ExprPtr& expr) {
+    if (expr == nullptr) return;
+    sql::Visit(*expr, [&fits](const Expr& node) {
+      const bool jsonb = (node.function != nullptr && Among(node.function->args, oid::kJsonb)) ||
+                         (node.type.oid == oid::kJsonb && node.kind != ExprKind::kColumn);
+      fits = fits && !jsonb && node.kind != ExprKind::kIoCast && !IsRegexOperator(node.function);
+      return fits;
+    });
+  };
+  check(fragment.filter);
+  if (fragment.aggregates) std::ranges::for_each(fragment.keys, check);
+  for (const Call& call : fragment.calls) {
+    std::ranges::for_each(call.args, check);
+    check(call.filter);
+  }
+  return fits;
 }
 
 std::optional<Datum> Translator::ValueOf(const Expr& expr) const {
@@ -221,7 +253,10 @@ ExprPtr Translator::Node(const Expr& expr, int depth) {
     if (!sql::IsBytewise(collation) || !Among(kComparisons, node->function->op)) return nullptr;
   }
   // No later kind is portable, and some have parts that cannot be evaluated on their own.
-  if (node->kind > ExprKind::kRelabel) return nullptr;
+  const bool parses = node->kind == ExprKind::kIoCast && expr.type.oid == node->type.oid &&
+                      expr.type.typmod < 0 && AllWiden(expr.args, oid::kText);
+  if (node->kind > ExprKind::kRelabel && !parses) return nullptr;
+  if (IsRegexOperator(node->function) && ++regexes_ > kRegexesMax) return nullptr;
   for (size_t i = 0; i < (any ? 1 : expr.args.size()); ++i) {
     if (node->args.emplace_back(Node(*expr.args[i], depth + 1)) == nullptr) return nullptr;
   }
@@ -229,27 +264,39 @@ ExprPtr Translator::Node(const Expr& expr, int depth) {
   return IsPortableNode(*node) ? std::move(node) : nullptr;
 }
 
-bool Translator::AddConjuncts(const Expr& condition, std::vector<ExprPtr>* parts) {
+// A conjunct that overtakes another may fail on a row that it would not have seen. That raises no
+// error: the member gives up the piece, and the writer tests its rows in the original order.
+bool Translator::AddConjuncts(const Expr& condition, std::vector<ExprPtr>* parts, bool* whole) {
   if (condition.kind == ExprKind::kAnd) {
-    return std::ranges::all_of(condition.args,
-                               [&](const ExprPtr& arg) { return AddConjuncts(*arg, parts); });
+    return std::ranges::all_of(
+        condition.args, [&](const ExprPtr& arg) { return AddConjuncts(*arg, parts, whole); });
   }
   ExprPtr part = Node(condition, 2);
-  if (part == nullptr) return false;
+  if (part == nullptr) {
+    *whole = false;
+    return !IsBarrier(condition);
+  }
   parts->push_back(std::move(part));
   return true;
 }
 
+void Translator::MapSlots(std::span<const int> slots) {
+  std::vector<int> mapped;
+  for (const int slot : slots) mapped.push_back(slot < 0 ? -1 : slots_[static_cast<size_t>(slot)]);
+  slots_ = std::move(mapped);
+}
+
 bool Translator::SetFilter(const Expr* condition, Fragment* fragment) {
   std::vector<ExprPtr> parts;
-  const bool whole = condition == nullptr || AddConjuncts(*condition, &parts);
+  bool whole = true;
+  if (condition != nullptr) AddConjuncts(*condition, &parts, &whole);
   if (!parts.empty()) fragment->filter = sql::MakeAnd(std::move(parts));
   return whole;
 }
 
 bool Translator::AddKey(const Expr& key, Fragment* fragment) {
   const ExprPtr& added = fragment->keys.emplace_back(Translate(key));
-  return added != nullptr && added->type.oid != kOpaque;
+  return added != nullptr && IsPortableKey(*added);
 }
 
 bool Translator::AddCall(const sql::Aggregate& aggregate, std::span<const ExprPtr> args,

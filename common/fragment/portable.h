@@ -25,9 +25,19 @@ inline constexpr size_t kConstantBytesMax = 8192;
 sql::TypeOid PortableType(const sql::Type& type);
 // Returns whether the value is one of a portable type, and of a size that members compute with.
 bool IsPortableValue(sql::TypeOid type, const sql::Datum& value);
-// These check one node or call, whose arguments have been checked. Columns are left to the caller.
+// These check one node, key or call, whose arguments have been checked. Columns are left to the
+// caller.
 bool IsPortableNode(const sql::Expr& node);
+bool IsPortableKey(const sql::Expr& key);
 bool IsPortableCall(const Call& call);
+// Returns whether members that know only kOldestFragmentVersion can run the fragment.
+bool FitsOldestVersion(const Fragment& fragment);
+// Returns whether no later conjunct may be tested before this one. The planner wraps row-level
+// security policies in IS TRUE, and the conditions of a security barrier are in no scan's filter.
+inline bool IsBarrier(const sql::Expr& conjunct) {
+  return conjunct.kind == sql::ExprKind::kBooleanTest && conjunct.test == sql::BooleanTest::kTrue &&
+         !conjunct.negated;
+}
 
 // Translates the expressions of a plan.
 class Translator {
@@ -41,11 +51,16 @@ class Translator {
   Translator(std::vector<int> slots, Evaluate evaluate)
       : slots_(std::move(slots)), evaluate_(std::move(evaluate)) {}
 
+  // Returns false if parameters and stable calls become NULL.
+  bool evaluates() const { return evaluate_ != nullptr; }
   // Returns null if the expression is not portable.
   sql::ExprPtr Translate(const sql::Expr& expr) { return Node(expr, 1); }
-  // Sets the fragment's filter to the longest portable beginning of the condition's conjuncts, and
-  // returns whether that is all of them. No conjunct overtakes another, such as a policy.
+  // Sets the fragment's filter to the portable conjuncts of the condition, up to the first barrier
+  // that is not portable. Returns whether that is all of them.
   bool SetFilter(const sql::Expr* condition, Fragment* fragment);
+  // Translates later expressions as ones over another row, in which slot i is slot slots[i] of the
+  // present one, or is not available if that is -1.
+  void MapSlots(std::span<const int> slots);
   // These return false if the key or call is not portable.
   bool AddKey(const sql::Expr& key, Fragment* fragment);
   bool AddCall(const sql::Aggregate& aggregate, std::span<const sql::ExprPtr> args,
@@ -56,11 +71,13 @@ class Translator {
   sql::ExprPtr Constant(const sql::Type& type, sql::Datum value);
   std::optional<sql::Datum> ValueOf(const sql::Expr& expr) const;
   bool AddItems(const sql::Expr& array, sql::Expr* list);
-  bool AddConjuncts(const sql::Expr& condition, std::vector<sql::ExprPtr>* parts);
+  // Returns false at a barrier that is not portable. Clears *whole if it leaves a conjunct out.
+  bool AddConjuncts(const sql::Expr& condition, std::vector<sql::ExprPtr>* parts, bool* whole);
 
-  const std::vector<int> slots_;
+  std::vector<int> slots_;
   const Evaluate evaluate_;
   size_t nodes_ = 0;
+  size_t regexes_ = 0;
 };
 
 }  // namespace borealis::fragment

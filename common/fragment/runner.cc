@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/fragment/portable.h"
+#include "common/sql/regex/regex.h"
 
 namespace borealis::fragment {
 namespace {
@@ -18,12 +19,6 @@ sql::SqlStatus TooLarge() {
   return {"54000", "the fragment needs too much memory"};
 }
 
-Status RefusalOf(const sql::SqlStatus& status) {
-  if (status.ok()) return Status::Ok();
-  if (status.sqlstate() == "57014") return DeadlineExceeded("the fragment took too long");
-  return InvalidArgument("the fragment cannot be run on these rows");
-}
-
 // FoldConstants() also sorts long IN lists.
 Fragment WithFoldedFilter(Fragment fragment) {
   if (fragment.filter != nullptr) sql::FoldConstants(&fragment.filter);
@@ -32,6 +27,12 @@ Fragment WithFoldedFilter(Fragment fragment) {
 
 }  // namespace
 
+Status RefusalOf(const sql::SqlStatus& status) {
+  if (status.ok()) return Status::Ok();
+  if (status.sqlstate() == "57014") return DeadlineExceeded("the fragment took too long");
+  return InvalidArgument("the fragment cannot be run on these rows");
+}
+
 Runner::Runner(Fragment fragment, std::function<bool()> expired)
     : fragment_(WithFoldedFilter(std::move(fragment))),
       expired_(std::move(expired)),
@@ -39,14 +40,20 @@ Runner::Runner(Fragment fragment, std::function<bool()> expired)
       decoded_(fragment_.columns.size()),
       filter_(fragment_.filter.get(), &context_, [this] { return CheckCancel(); }) {
   context_.session = this;
-  if (fragment_.aggregates) PrepareAggregation();
+  if (fragment_.aggregates || fragment_.reduction != Reduction::kNone) PrepareKeysAndCalls();
+  if (fragment_.reduction == Reduction::kTop) top_.emplace(fragment_);
+}
+
+// Automata that were kept for later requests would be outside every bound of a member's memory.
+Runner::~Runner() {
+  sql::regex::DropIdleEngines();
 }
 
 sql::SqlStatus Runner::CheckCancel() {
   return expired_() ? sql::SqlStatus("57014", "out of time") : sql::SqlStatus();
 }
 
-void Runner::PrepareAggregation() {
+void Runner::PrepareKeysAndCalls() {
   auto columns = sql::BatchProjection::ColumnsOf(fragment_.keys);
   std::vector<sql::Type> key_types;
   key_types.reserve(fragment_.keys.size());
@@ -65,17 +72,22 @@ void Runner::PrepareAggregation() {
   groups_.emplace(key_types);
 }
 
-bool Runner::full() const {
-  return records_.size() >= kResultBytesGoal || group_bytes_ >= kGroupBytesGoal;
+bool Runner::full(size_t factor) const {
+  const size_t held_bytes = top_ ? top_->memory_bytes() : group_bytes_;
+  return records_.size() >= kResultBytesGoal * factor || held_bytes >= kGroupBytesGoal * factor;
 }
 
 Status Runner::Add(std::span<const ByteView> rows) {
+  return RefusalOf(AddStored(rows));
+}
+
+sql::SqlStatus Runner::AddStored(std::span<const ByteView> rows) {
   while (!rows.empty()) {
     const size_t count = std::min(rows.size(), decoded_.rows_max());
-    RETURN_IF_ERROR(RefusalOf(AddBatch(rows.first(count))));
+    SQL_RETURN_IF_ERROR(AddBatch(rows.first(count)));
     rows = rows.subspan(count);
   }
-  return Status::Ok();
+  return {};
 }
 
 sql::SqlStatus Runner::AddBatch(std::span<const ByteView> stored) {
@@ -90,41 +102,77 @@ sql::SqlStatus Runner::AddBatch(std::span<const ByteView> stored) {
       if (!IsPortableValue(fragment_.columns[column].type.oid, row[column])) return TooLarge();
     }
   }
-  SQL_ASSIGN_OR_RETURN(sql::RowBatch rows, filter_.Apply(decoded_.First(stored.size())));
-  if (!fragment_.aggregates) return AddRows(rows);
+  SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, filter_.Apply(decoded_.First(stored.size())));
+  return AddPassed(rows);
+}
+
+sql::SqlStatus Runner::AddPassed(sql::RowBatch rows) {
+  if (!values_) {
+    for (const sql::Datum* row : rows) SQL_RETURN_IF_ERROR(AppendRecord(RecordOf(row)));
+    return {};
+  }
   while (!rows.empty()) {
+    const sql::RowBatch sources = rows;
     SQL_ASSIGN_OR_RETURN(const sql::RowBatch values, values_->Apply(&rows));
-    SQL_RETURN_IF_ERROR(AddToStates(values));
+    SQL_RETURN_IF_ERROR(fragment_.aggregates ? AddToStates(values) : Reduce(sources, values));
   }
   return {};
 }
 
-sql::SqlStatus Runner::AddRows(sql::RowBatch rows) {
-  Bytes record;
-  for (const sql::Datum* row : rows) {
-    record.clear();
-    // The defaults of added columns are filled in, so the row is of the newest schema version.
-    sql::EncodeRow(UINT32_MAX, fragment_.columns, row, &record);
-    SQL_RETURN_IF_ERROR(AppendRecord(record));
+ByteView Runner::RecordOf(const sql::Datum* row) {
+  record_.clear();
+  // The defaults of added columns are filled in, so the row is of the newest schema version.
+  sql::EncodeRow(UINT32_MAX, fragment_.columns, row, &record_);
+  return record_;
+}
+
+sql::SqlStatus Runner::Reduce(sql::RowBatch rows, sql::RowBatch keys) {
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (top_) {
+      if (top_->Admits(keys[i])) top_->Add(keys[i], RecordOf(rows[i]));
+      if (top_->memory_bytes() > kHeldBytesMax) return TooLarge();
+      continue;
+    }
+    const size_t known = groups_->size();
+    SQL_ASSIGN_OR_RETURN(const uint32_t group, FindOrAddGroup(keys[i]));
+    if (group == known) SQL_RETURN_IF_ERROR(AppendRecord(RecordOf(rows[i])));
   }
   return {};
+}
+
+sql::SqlResult<uint32_t> Runner::GroupOf(const sql::Datum* row) {
+  key_.resize(fragment_.keys.size());
+  for (size_t i = 0; i < key_.size(); ++i) {
+    SQL_RETURN_IF_ERROR(sql::EvalInto(*fragment_.keys[i], context_, row, &key_[i]));
+  }
+  return FindOrAddGroup(key_.data());
+}
+
+sql::SqlStatus Runner::MergeSaved(uint32_t group, size_t call, const sql::Datum& saved) {
+  return states_[group * layouts_.size() + call]->MergeSaved(saved);
+}
+
+sql::SqlResult<uint32_t> Runner::FindOrAddGroup(const sql::Datum* key) {
+  const sql::KeyTable::Hash hash = groups_->HashOf(key);
+  const uint32_t known = groups_->Find(key, hash);
+  if (known != sql::KeyTable::kAbsent) return known;
+  group_bytes_ += sql::BytesOfValues(key, groups_->width()) + sql::KeyTable::kEntryBytes +
+                  kStateBytes * layouts_.size();
+  if (group_bytes_ > kHeldBytesMax) return TooLarge();
+  for (size_t call = 0; call < layouts_.size(); ++call) {
+    owned_states_.push_back(
+        sql::MakeAggregateState(*layouts_[call].aggregate, {.args = argument_types_[call]}));
+    states_.push_back(owned_states_.back().get());
+  }
+  return groups_->Add(key, hash);
 }
 
 sql::SqlStatus Runner::AddToStates(sql::RowBatch values) {
-  uint32_t groups[sql::kBatchRowsMax] = {};
+  uint32_t groups[sql::kBatchRowsMax];
   for (size_t i = 0; i < values.size(); ++i) {
-    const sql::KeyTable::Hash hash = groups_->HashOf(values[i]);
-    groups[i] = groups_->Find(values[i], hash);
+    groups[i] = groups_->Find(values[i], groups_->HashOf(values[i]));
     if (groups[i] != sql::KeyTable::kAbsent) continue;
-    groups[i] = groups_->Add(values[i], hash);
-    group_bytes_ += sql::BytesOfValues(values[i], groups_->width()) + sql::KeyTable::kEntryBytes +
-                    kStateBytes * layouts_.size();
-    for (size_t call = 0; call < layouts_.size(); ++call) {
-      owned_states_.push_back(
-          sql::MakeAggregateState(*layouts_[call].aggregate, {.args = argument_types_[call]}));
-      states_.push_back(owned_states_.back().get());
-    }
-    if (group_bytes_ > kHeldBytesMax) return TooLarge();
+    SQL_ASSIGN_OR_RETURN(groups[i], FindOrAddGroup(values[i]));
   }
   for (size_t call = 0; call < layouts_.size(); ++call) {
     const sql::CallLayout& layout = layouts_[call];
@@ -162,6 +210,9 @@ sql::SqlStatus Runner::SaveGroups() {
 
 Result<Bytes> Runner::Finish() {
   if (fragment_.aggregates) RETURN_IF_ERROR(RefusalOf(SaveGroups()));
+  for (const Bytes& record : top_ ? top_->TakeRecords() : std::vector<Bytes>()) {
+    RETURN_IF_ERROR(RefusalOf(AppendRecord(record)));
+  }
   return std::move(records_);
 }
 

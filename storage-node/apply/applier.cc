@@ -216,6 +216,7 @@ mvcc::ApplyBatch BatchOf(const std::vector<std::shared_ptr<const CertifiedEntry>
       ++head;
     }
     for (const StagedChunk& chunk : entry->staged) {
+      if (chunk.request.part().accesses_before == 0) batch.begun.push_back(chunk.record);
       AddWrites(chunk.request, chunk.stamp, chunk.record, &batch);
     }
     for (const EndedLarge& ended : entry->ended) {

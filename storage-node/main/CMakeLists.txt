@@ -1,5 +1,5 @@
 borealis_program(borealis-storage SOURCES main.cc flags.cc
-                 DEPS heap base config env fault mvcc obs rpc tls tuning replica service pushdown)
+                 DEPS heap base config env fault mvcc obs rpc tls tuning replica service pushdown columns)
 
 # Tests that run real members as processes on loopback: unit/storage_<NAME>.
 add_library(storage_test_cluster OBJECT test_cluster.cc test_client.cc)

@@ -8,6 +8,7 @@
 #include "common/env/memory.h"
 #include "common/env/net.h"
 #include "common/tls/flags.h"
+#include "storage-node/columns/builder.h"
 
 namespace borealis::storage_main {
 namespace {
@@ -142,6 +143,29 @@ class HistoryFlags {
   const config::Param<std::string> bootstrap_from_;
 };
 
+// The flags for column segments (docs/design/columns.md).
+class ColumnFlags {
+ public:
+  explicit ColumnFlags(config::Registry& registry)
+      : cache_(registry.Size(
+            Named("column-cache",
+                  "Memory for the column segments of Parallel Query; 0: none are kept. Under a "
+                  "memory limit the default is an eighth of it."),
+            int64_t{1} << 30, 0, int64_t{1} << 44)),
+        segment_rows_(
+            registry.Int(Named("column-segment-rows", "Size of a column segment.", "rows"),
+                         columns::kSegmentRowsMax, 16, columns::kSegmentRowsMax)) {}
+
+  void Apply(uint64_t memory_limit, Flags* flags) const {
+    flags->column_cache_bytes = SizeByLimit(cache_, memory_limit, 8, UINT64_MAX);
+    flags->column_segment_rows = static_cast<uint32_t>(*segment_rows_);
+  }
+
+ private:
+  const config::Param<int64_t> cache_;
+  const config::Param<int64_t> segment_rows_;
+};
+
 }  // namespace
 
 Result<raft::MemberInfo> ParsePeer(const std::string& text) {
@@ -250,6 +274,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
       0, 256);
   auto level = registry.Enum(Named("log-level", "Least level that is logged."), "info",
                              {"debug", "info", "warning", "error"});
+  const ColumnFlags column_flags(registry);
   const HistoryFlags history(registry);
   const tls::Flags tls_flags = tls::RegisterFlags(registry);
   const auto tls_mode = tls::RegisterModeFlag(registry);
@@ -291,6 +316,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   options.write_buffer_bytes = SizeByLimit(buffer, limit, 64, 32 << 20);
   options.log_bytes_max = static_cast<uint64_t>(*log_bytes);
   options.snapshot_bytes_per_second = static_cast<uint64_t>(*snapshot_rate);
+  column_flags.Apply(limit, &flags);
   history.Apply(&flags);
   flags.zone = *zone;
   flags.listen = *listen;

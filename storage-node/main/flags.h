@@ -18,6 +18,8 @@ struct Flags {
   std::string http_listen;
   int reader_threads = 2;
   int parallel_query_threads = 2;
+  uint64_t column_cache_bytes = 0;
+  uint32_t column_segment_rows = 0;
   bool chaos_enabled = false;
   env::Duration scrub_interval{0};
   uint64_t scrub_bytes_per_second = 0;

@@ -21,6 +21,7 @@
 #include "common/obs/process_metrics.h"
 #include "common/rpc/admin_server.h"
 #include "common/tuning/vitals.h"
+#include "storage-node/columns/builder.h"
 #include "storage-node/main/flags.h"
 #include "storage-node/main/planted_bug.h"
 #include "storage-node/mvcc/rocks_store.h"
@@ -191,11 +192,12 @@ Status AdoptOtherClustersData(const Flags& flags, const replica::Environment& en
   return replica::AdoptSeed(flags.replica, environment);
 }
 
-service::ServiceOptions ServiceOptionsOf(const Flags& flags, env::WorkerPool* fragment_threads) {
+service::ServiceOptions ServiceOptionsOf(const Flags& flags, env::WorkerPool* fragment_threads,
+                                         columns::Builder* columns) {
   service::ServiceOptions options;
   if (flags.parallel_query_threads > 0) options.fragment_threads = fragment_threads;
-  options.run_fragment = [](const mvcc::Store& store, ByteView payload) {
-    return pushdown::RunPiece(store, env::SystemClock(), payload);
+  options.run_fragment = [columns](const mvcc::Store& store, ByteView payload) {
+    return pushdown::RunPiece(store, columns, env::SystemClock(), payload);
   };
   return options;
 }
@@ -211,6 +213,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   fault::Injector faults(flags.chaos_enabled, flags.replica.cluster, *plain, /*has_disk=*/true);
   tls::Program tls(faults.network(), flags.tls, metrics, logger.Component("tls"));
 
+  columns::Cache column_cache(flags.column_cache_bytes, env::SystemClock(), &metrics);
   replica::Environment environment;
   environment.loop = &loop;
   environment.network = &tls.network();
@@ -227,16 +230,19 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
     _exit(ExitCodeOf(status));
   };
   RETURN_IF_ERROR(AdoptOtherClustersData(flags, environment));
-  auto opened = replica::Replica::Open(flags.replica, environment);
+  replica::Environment tracked = environment;
+  tracked.open_store = columns::TrackStores(environment.open_store, &column_cache);
+  auto opened = replica::Replica::Open(flags.replica, tracked);
   if (opened.code() == Code::kCorruption) {
     logger.Error("this member's data is damaged", {{"why", opened.status()}});
     return Repair(flags, environment, loop, *plain, metrics, again);
   }
   ASSIGN_OR_RETURN(const auto replica, std::move(opened));
+  columns::Builder column_builder(&column_cache, &replica->store(), flags.column_segment_rows);
   env::WorkerPool readers("reader", static_cast<size_t>(flags.reader_threads), 16384);
   env::WorkerPool fragments("fragment", static_cast<size_t>(flags.parallel_query_threads), 256);
   service::Service service(loop, *replica, readers, metrics, logger.Component("service"),
-                           ServiceOptionsOf(flags, &fragments));
+                           ServiceOptionsOf(flags, &fragments, &column_builder));
   auto listening = Listen(tls.network(), flags, service);
   if (!listening.ok()) return TryAgain(listening.status());
   std::unique_ptr<rpc::ChannelServer> server = std::move(*listening);
@@ -279,6 +285,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   replica->Start();
   loop.Start();
   scrubber.Start();
+  column_builder.Start();
   if (status.ok()) {
     logger.Info("member started", {{"member", flags.replica.id},
                                    {"cluster", flags.replica.cluster.ToString()},
@@ -298,6 +305,7 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   }
   admin.Stop();
   scrubber.Stop();
+  column_builder.Stop();
   loop.Stop();
   const Status stopped = replica->Stop();
   readers.Stop();

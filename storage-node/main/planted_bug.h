@@ -6,13 +6,20 @@
 #include <utility>
 
 #include "common/base/mutant.h"
+#include "common/base/test_build.h"
 #include "common/obs/log.h"
+#include "storage-node/columns/changed_rows.h"
 
 namespace borealis::storage_main {
 
-// Logs the bug that this program carries. In the preset `mutants`, the environment variable
-// BOREALIS_PLANTED_BUG chooses it. In a build that is shipped, this does nothing.
-inline void PlantBug([[maybe_unused]] const obs::Logger& logger) {
+// Logs the bug that this program carries. The environment variable BOREALIS_PLANTED_BUG chooses one
+// of those that are planted at run time. In a build that is shipped, this does nothing.
+inline void PlantBug(const obs::Logger& logger) {
+  const char* const chosen = kTestBuild ? std::getenv("BOREALIS_PLANTED_BUG") : nullptr;
+  if (chosen != nullptr && std::string(chosen) == "columns_miss_deletes") {
+    columns::planted_missed_deletes = true;
+    logger.Warning("built with a planted bug: columns_miss_deletes");
+  }
 #if BOREALIS_PLANT_ACK_BEFORE_QUORUM
   logger.Warning("built with a planted bug: ack_before_quorum");
 #endif
@@ -21,7 +28,6 @@ inline void PlantBug([[maybe_unused]] const obs::Logger& logger) {
       {"acknowledge_before_fsync", Mutant::kAcknowledgeBeforeFsync},
       {"read_index_without_quorum", Mutant::kReadIndexWithoutQuorum},
       {"secondary_key_not_certified", Mutant::kSecondaryKeyNotCertified}};
-  const char* chosen = std::getenv("BOREALIS_PLANTED_BUG");
   for (const auto& [name, mutant] : bugs) {
     if (chosen == nullptr || name != chosen) continue;
     planted_mutant = mutant;

@@ -71,6 +71,7 @@ struct EntryVerdicts {
 
 struct ApplyBatch {
   std::vector<Mutation> mutations;
+  std::vector<LargeRecord> begun;  // the large transactions whose first rows are among them
   std::vector<EndedRecord> ended;
   std::vector<EntryVerdicts> verdicts;  // ascending
   LogIndex applied_index;               // of the last entry in the batch; not below the current one

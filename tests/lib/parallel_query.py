@@ -18,7 +18,8 @@ LEAVES = {
     "f": ["ratio", "single::float8", "0.5::float8", "-2::float8"],
     "t": ["tag", "note", "code", "'a'", "'tag 3'", "'Größe'", "''"],
     "d": ["day", "'2024-03-01'::date", "moment::date"],
-    "b": ["flag", "true", "doc IS NULL", "span IS NOT NULL", "mood = 'ok'", "mood < 'glad'", "code = 'c1 '", "doc ->> 'a' = '1'"],
+    "b": ["flag", "true", "doc IS NULL", "span IS NOT NULL", "mood = 'ok'", "mood < 'glad'", "code = 'c1 '", "doc ->> 'a' = '1'",
+          "doc ? 'a'", "(doc -> 'a' ->> 0)::int = 1"],
 }
 TEMPLATES = {
     "i": ["({i} + {i})", "({i} - {i})", "({i} * {i})", "({i} % 7)", "({i} / {i})", "abs({i})", "length({t})", "coalesce({i}, {i})",
@@ -91,7 +92,8 @@ class Generator:
             f"SELECT {', '.join(keys + calls)} {rest} GROUP BY {positions} ORDER BY {positions}",
             f"SELECT {', '.join(keys + calls)} {rest} GROUP BY {positions} ORDER BY {positions}",
             f"SELECT id, doc, span, added, {', '.join(values)} {rest} ORDER BY facts.id {choice(['', 'LIMIT 30'])}",
-            f"SELECT {', '.join(values)}, id {rest} ORDER BY 1 DESC, facts.id LIMIT 50",
+            f"SELECT {', '.join(values)}, id {rest} ORDER BY 1 {choice(['DESC', '', 'NULLS FIRST'])}, facts.id LIMIT {choice(['50', '3 OFFSET 2'])}",
+            f"SELECT DISTINCT {', '.join(values)} {rest} ORDER BY {positions}",
         ])
 
 
@@ -105,13 +107,18 @@ def outcome(session: Connection, mode: str, query: str) -> Outcome:
     return rows
 
 
+def agree(parallel: Outcome, plain: Outcome) -> bool:
+    """Returns whether members may give that outcome. They may reject a row before the expression that fails on it is evaluated."""
+    return plain in (parallel, "error")
+
+
 def compare(session: Connection, seed: int, queries: int) -> int:
     """Checks generated queries, and returns how many of them gave rows."""
     generator, answered = Generator(seed), 0
     for _ in range(queries):
         query = generator.query()
         plain = outcome(session, "off", query)
-        assert outcome(session, "force", query) == plain, f"seed {seed}: members answer differently: {query}"
+        assert agree(outcome(session, "force", query), plain), f"seed {seed}: members answer differently: {query}"
         # A volatile call turns batches off, and with them the compiled steps.
         by_row = outcome(session, "off", query.replace("/*rows*/", "AND random() < 2"))
         assert by_row == plain, f"seed {seed}: batches answer differently: {query}"
@@ -125,6 +132,23 @@ def metric(cluster: ProcessCluster, name: str) -> float:
         found = re.search(rf"^borealis_writer_{name} (\S+)$", answer.read().decode(), re.M)
     assert found, f"there is no metric {name}"
     return float(found[1])
+
+
+def member_metric(cluster: ProcessCluster, name: str) -> float:
+    """Returns the sum of a metric over the members."""
+    total = 0.0
+    for member in cluster.members:
+        with urllib.request.urlopen(f"http://127.0.0.1:{cluster.http_port(member)}/metrics", timeout=30) as answer:
+            found = re.search(rf"^borealis_storage_{name} (\S+)$", answer.read().decode(), re.M)
+        assert found, f"there is no metric {name}"
+        total += float(found[1])
+    return total
+
+
+def counted(session: Connection, query: str, name: str) -> int:
+    """Runs the query, and returns the sum of a count that EXPLAIN ANALYZE shows for its scans."""
+    plan = "\n".join(row[0] for row in session.query(f"EXPLAIN ANALYZE {query}")[0].rows)
+    return sum(int(count) for count in re.findall(rf"{name}: (\d+)", plan))
 
 
 def pieces(session: Connection, query: str) -> tuple[int, int]:

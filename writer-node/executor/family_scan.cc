@@ -13,7 +13,10 @@ namespace {
 class FamilyScanOp final : public Operator {
  public:
   FamilyScanOp(ExecState* state, const planner::FamilyScan& node)
-      : state_(state), node_(node), less_(node.order, TypesOf(node.columns)) {}
+      : state_(state),
+        node_(node),
+        less_(node.order, TypesOf(node.columns)),
+        widened_(node.columns.size()) {}
 
   SqlStatus Open() override {
     SQL_RETURN_IF_ERROR(state_->Bind(node_.bindings, nullptr));
@@ -36,14 +39,30 @@ class FamilyScanOp final : public Operator {
       if (current_ != nullptr) {
         SQL_ASSIGN_OR_RETURN(const bool more, Read(current_, members_[opened_ - 1], row));
         if (more) return true;
-        // A scan holds a page of rows. Few are kept, for a loop that opens this node again.
-        if (members_.size() > kKeptScansMax) scans_[members_[opened_ - 1]] = nullptr;
-        current_ = nullptr;
+        CloseCurrent();
       }
       if (opened_ == members_.size()) return false;
       SQL_ASSIGN_OR_RETURN(current_, OpenNext());
     }
   }
+
+  bool YieldsBatches() const override {
+    return state_->allows_batches() && node_.order.empty() && !node_.keeps_rows;
+  }
+
+  SqlResult<sql::RowBatch> NextBatch() override {
+    for (;;) {
+      if (current_ != nullptr) {
+        SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, ReadBatch());
+        if (!rows.empty()) return Widen(rows);
+        CloseCurrent();
+      }
+      if (opened_ == members_.size()) return sql::RowBatch();
+      SQL_ASSIGN_OR_RETURN(current_, OpenNext());
+    }
+  }
+
+  void OfferGroupSink(PartialGroupSink* sink) override { sink_ = sink; }
 
  private:
   static constexpr size_t kKeptScansMax = 8;
@@ -79,9 +98,44 @@ class FamilyScanOp final : public Operator {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
     const size_t member = members_[opened_++];
     OperatorPtr& scan = scans_[member];
-    if (scan == nullptr) scan = Build(state_, *node_.scans[member]);
+    if (scan == nullptr) {
+      scan = Build(state_, *node_.scans[member]);
+      if (sink_ != nullptr && scan->YieldsBatches()) scan->OfferGroupSink(sink_);
+    }
     SQL_RETURN_IF_ERROR(scan->Open());
     return scan.get();
+  }
+
+  // A scan holds a page of rows. Few are kept, for a loop that opens this node again.
+  void CloseCurrent() {
+    if (members_.size() > kKeptScansMax) scans_[members_[opened_ - 1]] = nullptr;
+    current_ = nullptr;
+  }
+
+  SqlResult<sql::RowBatch> ReadBatch() {
+    if (current_->YieldsBatches()) return current_->NextBatch();
+    SQL_ASSIGN_OR_RETURN(const bool more, current_->Next(&own_));
+    own_values_ = own_.data();
+    return sql::RowBatch(&own_values_, more ? 1 : 0);
+  }
+
+  // Returns rows of the current member as rows of the family, which borrow from them.
+  sql::RowBatch Widen(sql::RowBatch rows) {
+    const binder::FamilyMember& member = node_.family->members[members_[opened_ - 1]];
+    const size_t width = member.positions.size();
+    widened_.Reserve(rows.size());
+    for (size_t r = 0; r < rows.size(); ++r) {
+      Datum* const row = widened_.row(r);
+      for (size_t i = 0; i < width; ++i) {
+        if (member.positions[i] < 0) {
+          row[i].SetNull();
+        } else {
+          row[i].Alias(rows[r][member.positions[i]]);
+        }
+      }
+      row[width].SetInt(member.table->oid);
+    }
+    return widened_.First(rows.size());
   }
 
   SqlResult<bool> Read(Operator* scan, size_t position, Row* row) {
@@ -134,6 +188,9 @@ class FamilyScanOp final : public Operator {
   size_t last_ = 0;
   std::vector<Head> heads_;
   Row own_;
+  const Datum* own_values_ = nullptr;  // own_ as a batch
+  sql::BatchBuffer widened_;
+  PartialGroupSink* sink_ = nullptr;
 };
 
 }  // namespace

@@ -8,17 +8,23 @@
 #include "common/base/checksum.h"
 #include "common/env/fiber.h"
 #include "common/env/loop_lock.h"
+#include "writer-node/executor/column_probe.h"
 #include "writer-node/planner/explain.h"
 #include "writer-node/planner/parallel.h"
+#include "writer-node/planner/parallel_fragment.h"
 #include "writer-node/storage_client/fragment_client.h"
 
 namespace borealis::executor {
 namespace {
 
+using fragment::ColumnUse;
+
 constexpr size_t kParallelRangesMax = 64;
-constexpr size_t kPiecesPerWorker = 2;  // so that a member need not wait for its next
+constexpr size_t kPiecesPerWorker = 3;  // so that a member need not wait for its next
 constexpr double kShareMax = 1.1;       // of the mean number of pieces, for one member
 constexpr uint32_t kPieceRows = 32768;
+// Column segments are faster than the pool if members return at most this share of the rows.
+constexpr double kReturnedShareMax = 0.6;
 // A forced scan begins with small pieces, so that small tables are cut too.
 constexpr uint32_t kForcedPieceRows = 16;
 constexpr env::Duration kCancelCheckInterval = std::chrono::milliseconds(10);
@@ -32,9 +38,12 @@ uint64_t HashOfRanges(const std::vector<KeyRange>& ranges) {
   return Hash64(all);
 }
 
-// Returns whether the pool holds most of the ranges, or should come to hold them.
-bool PrefersPool(const txn::Txn& txn, storage_client::FragmentClient* client, double rows,
-                 const std::vector<KeyRange>& ranges) {
+struct Pooled {
+  bool most = false;  // the pool holds most of the ranges
+  uint64_t capacity_bytes = 0;
+};
+
+Pooled PooledOf(const txn::Txn& txn, double rows, const std::vector<KeyRange>& ranges) {
   bool complete = true;
   uint64_t held_rows = 0, capacity = 0;
   for (const KeyRange& range : ranges) {
@@ -43,8 +52,17 @@ bool PrefersPool(const txn::Txn& txn, storage_client::FragmentClient* client, do
     held_rows += held.held_rows;
     capacity = held.capacity_bytes;
   }
-  if (complete || static_cast<double>(held_rows) >= rows * 0.8) return true;
-  return capacity > 0 && client->IsRepeated(HashOfRanges(ranges), capacity / 2);
+  return {complete || static_cast<double>(held_rows) >= rows * 0.8, capacity};
+}
+
+fragment::ColumnUse ColumnUseOf(sql::SessionContext* session,
+                                const catalog::TableDescriptor& table) {
+  const auto found = session->GetSetting(planner::kColumnsSetting, true);
+  const std::string setting = found.ok() ? found->value_or("on") : "on";
+  const planner::ColumnMark mark = planner::ColumnMarkOf(table);
+  if (setting == "off" || mark == planner::ColumnMark::kUnwanted) return ColumnUse::kIgnore;
+  if (setting == "force") return ColumnUse::kBuildNow;
+  return mark == planner::ColumnMark::kWanted ? ColumnUse::kBuild : ColumnUse::kRead;
 }
 
 }  // namespace
@@ -52,6 +70,7 @@ bool PrefersPool(const txn::Txn& txn, storage_client::FragmentClient* client, do
 struct ParallelScan::Answer {
   Pieces::iterator piece;
   size_t worker = 0;
+  bool old = false;  // the fragment was of the oldest version
   Result<Bytes> payload;
 };
 
@@ -85,35 +104,61 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(ExecState* state,
     return txn.HasWritesIn(range.start, range.end);
   };
   if (std::ranges::any_of(ranges, written)) return scan;
-  if (!forced && PrefersPool(txn, client, node.cost, ranges)) return scan;
 
   // What fails here is left out of the fragment, and fails again if a row comes to it.
   const auto evaluate = [state](const sql::Expr& expr) -> std::optional<Datum> {
     SqlResult<Datum> value = state->Eval(expr);
     return value.ok() ? std::optional(std::move(*value)) : std::nullopt;
   };
-  std::optional<fragment::Fragment> made = planner::MakeFragment(access, aggregate, evaluate);
-  if (!made) made = planner::MakeFragment(access, nullptr, evaluate);
-  if (!made) return scan;
+  const planner::Consumer consumer = planner::ConsumerOf(state->plan, node);
+  const bool aggregates = aggregate != nullptr && aggregate == consumer.aggregate();
+  fragment::Fragment made = planner::MakeFragment(access, consumer, aggregates, evaluate);
   env::HoldLoopLock();  // a sub-select may have released it
-  made->unicode = session->UnicodeAware();
+  made.unicode = session->UnicodeAware();
+  made.column_use = ColumnUseOf(session, *access.table);
   const Result<Version> version = state->txn().EnsureSnapshot();
   if (!version.ok()) return state->TxnError(version.status());
 
   scan.reset(new ParallelScan(state, node, client));
   scan->version_ = *version;
-  scan->fragment_ = fragment::EncodeFragment(*made);
-  scan->aggregates_ = made->aggregates;
+  scan->fragment_ = std::move(made);
   scan->forced_ = forced;
   scan->ranges_hash_ = HashOfRanges(ranges);
-  for (const MemberId member : client->Workers()) scan->workers_.push_back({member});
+  const double returned_rows = planner::ReturnedRows(node, access, consumer, scan->fragment_);
+  SQL_ASSIGN_OR_RETURN(const std::vector<MemberId> members,
+                       scan->ChooseMembers(access, ranges, returned_rows));
+  if (members.empty()) return std::unique_ptr<ParallelScan>();
+  for (const MemberId member : members) scan->workers_.push_back({member});
   for (const KeyRange& range : ranges) {
-    if (const Status noted = txn.NoteRangeRead(range.start, range.end); !noted.ok()) {
+    if (const Status noted = state->txn().NoteRangeRead(range.start, range.end); !noted.ok()) {
       return state->TxnError(noted);
     }
     scan->pieces_.push_back({range});
   }
   return scan;
+}
+
+SqlResult<std::vector<MemberId>> ParallelScan::ChooseMembers(const planner::TableAccess& access,
+                                                             const std::vector<KeyRange>& ranges,
+                                                             double returned_rows) {
+  if (forced_) return client_->Workers();
+  const Pooled pooled = PooledOf(state_->txn(), access.scanned_rows, ranges);
+  const bool beats_pool = returned_rows <= access.scanned_rows * kReturnedShareMax;
+  if (pooled.most && !beats_pool) return std::vector<MemberId>();
+  ColumnUse& use = fragment_.column_use;
+  if (use == ColumnUse::kBuildNow) return client_->Workers();
+  if (use == ColumnUse::kRead && client_->NoteTableScan(access.table->id)) use = ColumnUse::kBuild;
+  if (use != ColumnUse::kIgnore) {
+    const KeyRange hull{ranges.front().start, ranges.back().end};
+    SQL_ASSIGN_OR_RETURN(
+        std::vector<MemberId> ready,
+        MembersWithColumns(state_, client_, fragment_, version_, hull, access.scanned_rows));
+    if (!ready.empty()) return ready;
+  }
+  // A range that is scanned again and fits should come into the pool.
+  const bool local = pooled.most || (pooled.capacity_bytes > 0 &&
+                                     client_->IsRepeated(ranges_hash_, pooled.capacity_bytes / 2));
+  return local ? std::vector<MemberId>() : client_->Workers();
 }
 
 SqlResult<bool> ParallelScan::Next(Part* part) {
@@ -181,12 +226,17 @@ void ParallelScan::Send(Pieces::iterator piece, Worker* worker) {
   piece->stage = Stage::kSent;
   ++worker->running;
   ++worker->sent;
+  Bytes& encoded = worker->old ? encoded_old_ : encoded_;
+  if (encoded.empty()) {
+    fragment_.version = worker->old ? fragment::kOldestFragmentVersion : fragment::kFragmentVersion;
+    encoded = fragment::EncodeFragment(fragment_);
+  }
   client_->Start(worker->member,
                  fragment::EncodeFragmentRequest(
-                     {version_, piece->range.start, piece->range.end, rows, fragment_}),
-                 [inbox = inbox_, piece,
+                     {version_, piece->range.start, piece->range.end, rows, encoded}),
+                 [inbox = inbox_, piece, old = worker->old,
                   index = static_cast<size_t>(worker - workers_.data())](Result<Bytes> payload) {
-                   inbox->answers.push_back({piece, index, std::move(payload)});
+                   inbox->answers.push_back({piece, index, old, std::move(payload)});
                    inbox->arrived.Notify();
                  });
 }
@@ -197,6 +247,12 @@ void ParallelScan::Accept(Answer answer) {
   const Status status = answer.payload.ok() ? Store(answer.piece, std::move(*answer.payload))
                                             : answer.payload.status();
   if (status.ok()) return;
+  if (status.code() == Code::kUnsupported && !answer.old &&
+      fragment::FitsOldestVersion(fragment_)) {
+    worker.old = true;
+    answer.piece->stage = Stage::kWaiting;
+    return;
+  }
   // These are about the piece, and every member would say the same. Any other is about the member.
   const bool of_piece = status.code() == Code::kInvalidArgument ||
                         status.code() == Code::kBelowHorizon ||
@@ -220,6 +276,7 @@ Status ParallelScan::Store(Pieces::iterator piece, Bytes payload) {
   buffered_bytes_ += kept->size();
   piece->stage = Stage::kAnswered;
   piece->records = reply.records;
+  piece->counts = reply.counts.value_or(fragment::RowCounts());
   piece->reply = std::move(kept);
   return Status::Ok();
 }
@@ -234,6 +291,9 @@ SqlStatus ParallelScan::TakeFirst(Part* part) {
   if (planner::Profile* profile = state_->context.profile) {
     planner::NodeProfile& counts = profile->nodes[&node_];
     ++(part->is_local ? counts.local_pieces : counts.member_pieces);
+    counts.member_rows += piece.counts.rows;
+    counts.column_rows += piece.counts.column_rows;
+    counts.skipped_segments += piece.counts.skipped_segments;
   }
   if (part->is_local) return {};
   buffered_bytes_ -= piece.reply->size();

@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "common/fragment/fragment.h"
 #include "writer-node/executor/row_source.h"
 
 namespace borealis::storage_client {
@@ -34,7 +35,7 @@ class ParallelScan {
                                                         const std::vector<KeyRange>& ranges);
 
   // Returns whether records are groups rather than rows.
-  bool aggregates() const { return aggregates_; }
+  bool aggregates() const { return fragment_.aggregates; }
   // Returns false at the end.
   SqlResult<bool> Next(Part* part);
 
@@ -45,6 +46,7 @@ class ParallelScan {
     Stage stage = Stage::kWaiting;
     std::shared_ptr<const Bytes> reply = {};
     ByteView records = {};  // in `reply`
+    fragment::RowCounts counts = {};
   };
   using Pieces = std::list<Piece>;
   struct Worker {
@@ -52,6 +54,7 @@ class ParallelScan {
     size_t running = 0;
     size_t sent = 0;
     bool failed = false;
+    bool old = false;  // it has refused the newest fragment version
   };
   struct Answer;
   struct Inbox;
@@ -59,6 +62,10 @@ class ParallelScan {
   ParallelScan(ExecState* state, const planner::PlanNode& node,
                storage_client::FragmentClient* client);
 
+  // Returns the members that are to run the scan; none if the buffer pool is the better choice.
+  SqlResult<std::vector<MemberId>> ChooseMembers(const planner::TableAccess& access,
+                                                 const std::vector<KeyRange>& ranges,
+                                                 double returned_rows);
   void Dispatch();
   Worker* ChooseWorker();
   void Send(Pieces::iterator piece, Worker* worker);
@@ -72,8 +79,9 @@ class ParallelScan {
   // Shared with the calls under way, which may outlive the scan.
   const std::shared_ptr<Inbox> inbox_;
   Version version_;
-  Bytes fragment_;
-  bool aggregates_ = false;
+  fragment::Fragment fragment_;
+  Bytes encoded_;      // fragment_, once a piece has been sent
+  Bytes encoded_old_;  // the same in the oldest version, once a member has needed it
   bool forced_ = false;
   uint64_t ranges_hash_ = 0;
   Pieces pieces_;  // in key order

@@ -6,6 +6,7 @@
 
 #include "writer-node/planner/describe.h"
 #include "writer-node/planner/parallel.h"
+#include "writer-node/planner/parallel_fragment.h"
 #include "writer-node/planner/planner_impl.h"
 
 namespace borealis::planner {
@@ -161,15 +162,23 @@ class Explainer {
                         NodeDescription* description) const {
     if (!IsParallel(scan, profile_.parallel_query)) return;
     description->heading.insert(0, "Parallel ");
-    const std::optional<fragment::Fragment> sent = MakeFragment(scan, nullptr, {});
+    const fragment::Fragment sent =
+        MakeFragment(scan, ConsumerOf(plan_, node), scan.partial_aggregation, {});
     NodeProperty steps{"On Members", {}, true};
-    if (sent && sent->filter != nullptr) steps.values.emplace_back("filter");
-    steps.values.emplace_back(scan.partial_aggregation ? "partial aggregation" : "projection");
+    if (sent.filter != nullptr) steps.values.emplace_back("filter");
+    steps.values.emplace_back(sent.aggregates ? "partial aggregation" : "projection");
+    if (sent.reduction == fragment::Reduction::kTop) steps.values.emplace_back("top-N");
+    if (sent.reduction == fragment::Reduction::kDistinct) steps.values.emplace_back("distinct");
     description->details.push_back(std::move(steps));
     if (!options_.analyze) return;
     const NodeProfile measured = Measured(node);
     description->details.push_back({"Member Pieces", {std::to_string(measured.member_pieces)}});
     description->details.push_back({"Local Pieces", {std::to_string(measured.local_pieces)}});
+    description->details.push_back({"Member Rows", {std::to_string(measured.member_rows)}});
+    if (measured.column_rows == 0 && measured.skipped_segments == 0) return;
+    description->details.push_back({"Column Rows", {std::to_string(measured.column_rows)}});
+    description->details.push_back(
+        {"Skipped Segments", {std::to_string(measured.skipped_segments)}});
   }
 
   NodeProfile Measured(const PlanNode& node) const {

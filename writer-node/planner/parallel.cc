@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "writer-node/catalog/row_keys.h"
+#include "common/sql/io.h"
+#include "writer-node/planner/parallel_fragment.h"
 #include "writer-node/planner/planner_impl.h"
 
 namespace borealis::planner {
@@ -15,36 +16,7 @@ constexpr double kParallelStartCost = 40000;
 constexpr double kParallelReadCost = 0.25;
 constexpr double kReturnedRowCost = 0.25, kReturnedWidthCost = 0.75;
 constexpr double kFewGroups = 1000;
-
-bool NeedsColumn(const TableAccess& access, size_t position) {
-  return access.needed.empty() || (position < access.needed.size() && access.needed[position]);
-}
-
-// Returns the needed columns by rising id, each with its position in the table's row.
-std::vector<std::pair<sql::RowColumn, uint32_t>> NeededColumnsOf(const TableAccess& access) {
-  std::vector<sql::RowColumn> all = catalog::RowColumnsOf(*access.table);
-  std::vector<std::pair<sql::RowColumn, uint32_t>> needed;
-  for (uint32_t i = 0; i < all.size(); ++i) {
-    if (NeedsColumn(access, i)) needed.emplace_back(std::move(all[i]), i);
-  }
-  std::ranges::sort(needed, {}, [](const auto& column) { return column.first.id.value(); });
-  return needed;
-}
-
-bool AddAggregation(const Aggregate& node, fragment::Translator* translator,
-                    fragment::Fragment* fragment) {
-  if (node.sets.size() != 1 || node.sets[0].size() != node.keys.size() ||
-      !std::ranges::is_sorted(node.sets[0])) {
-    return false;
-  }
-  fragment->aggregates = true;
-  const auto add_key = [&](const ExprPtr& key) { return translator->AddKey(*key, fragment); };
-  const auto add_call = [&](const AggregateCall& call) {
-    return !call.distinct && call.order_keys.empty() &&
-           translator->AddCall(*call.aggregate, call.args, call.filter.get(), fragment);
-  };
-  return std::ranges::all_of(node.keys, add_key) && std::ranges::all_of(node.calls, add_call);
-}
+constexpr double kRowsPerPiece = 262144;  // of column segments
 
 TableAccess* AccessOfNode(PlanNode* node) {
   if (node->kind == NodeKind::kTableScan) return static_cast<TableScan*>(node);
@@ -57,14 +29,15 @@ TableAccess* AccessOfNode(PlanNode* node) {
 bool ReadsRowRanges(const PlanNode& node) {
   if (node.kind == NodeKind::kTableScan) {
     const auto& scan = static_cast<const TableScan&>(node);
-    return !scan.backward && !scan.search;
+    return !scan.backward && !scan.search && scan.distinct_columns == 0;
   }
   if (node.kind != NodeKind::kIndexScan) return false;
   const auto& scan = static_cast<const IndexScan&>(node);
   const auto is_primary = [&](const IndexRange& range) {
     return range.index == scan.table->primary.id;
   };
-  return !scan.backward && is_primary(scan) && std::ranges::all_of(scan.alternatives, is_primary);
+  return !scan.backward && scan.distinct_columns == 0 && scan.skipped_columns == 0 &&
+         is_primary(scan) && std::ranges::all_of(scan.alternatives, is_primary);
 }
 
 // How the rows of a node are used.
@@ -73,42 +46,53 @@ struct Use {
   bool to_the_end = true;  // all of them are read
 };
 
-void ChooseParallel(const PlanNode& node, const PlanNode* parent, Use use, TableAccess* scan) {
+void ChooseParallel(const PlanNode& node, const Consumer& consumer, Use use, TableAccess* scan) {
   // Merging a group costs the writer more than adding a row does.
-  const bool grouped = parent != nullptr && parent->kind == NodeKind::kAggregate &&
-                       (parent->rows < kFewGroups || parent->rows < node.rows / 2);
-  scan->partial_aggregation =
-      grouped && MakeFragment(*scan, static_cast<const Aggregate*>(parent), {}).has_value();
+  const Aggregate* const aggregate = consumer.aggregate();
+  const bool grouped = aggregate != nullptr && !aggregate->sorted &&
+                       (aggregate->rows < kFewGroups || aggregate->rows < node.rows / 2);
   scan->parallel = ParallelScan::kPossible;
-  if (!use.to_the_end || node.cost < kParallelStartCost) return;
-  const fragment::Fragment sent = MakeFragment(*scan, nullptr, {}).value_or(fragment::Fragment());
-  const double returned = scan->partial_aggregation ? parent->rows
-                          : sent.filter != nullptr  ? node.rows
-                                                    : node.cost;
+  const bool large = use.to_the_end && scan->scanned_rows >= kParallelStartCost;
+  if (!grouped && !large) return;
+  const fragment::Fragment sent = MakeFragment(*scan, consumer, grouped, {});
+  scan->partial_aggregation = sent.aggregates;
+  if (!large) return;
   const double width = static_cast<double>(sent.columns.size()) /
                        static_cast<double>(std::max<size_t>(node.columns.size(), 1));
-  const double cost = kParallelStartCost + node.cost * kParallelReadCost +
-                      returned * (kReturnedRowCost + kReturnedWidthCost * width);
-  if (cost < node.cost) scan->parallel = ParallelScan::kCheaper;
+  const double cost =
+      kParallelStartCost + scan->scanned_rows * kParallelReadCost +
+      ReturnedRows(node, *scan, consumer, sent) * (kReturnedRowCost + kReturnedWidthCost * width);
+  if (cost < scan->scanned_rows) scan->parallel = ParallelScan::kCheaper;
 }
 
-void FinishNode(const PlanNode& finished, const PlanNode* parent, Use use) {
+// Returns how a node uses its child at `position`, given the use of its own rows.
+Use UseOfChild(const PlanNode& node, size_t position, Use use) {
+  if (node.kind == NodeKind::kLimit) use.to_the_end = false;
+  if (node.kind == NodeKind::kSort) use.to_the_end |= static_cast<const Sort&>(node).presorted == 0;
+  if (node.kind == NodeKind::kAggregate) {
+    use.to_the_end |= !static_cast<const Aggregate&>(node).sorted;
+  }
+  if (position == 1 && node.kind == NodeKind::kHashJoin) use.to_the_end = true;
+  if (position == 1 &&
+      (node.kind == NodeKind::kNestedLoop || node.kind == NodeKind::kRecursiveUnion)) {
+    use.once = false;
+  }
+  return use;
+}
+
+void FinishNode(const PlanNode& finished, const Ancestry* above, Use use) {
   auto& node = const_cast<PlanNode&>(finished);  // the plan is not shared yet
   if (TableAccess* access = AccessOfNode(&node)) {
     access->decoder = MakeRowDecoder(*access);
     const bool stored = access->table->persistence != catalog::Persistence::kTemporary;
-    if (use.once && stored && ReadsRowRanges(node)) ChooseParallel(node, parent, use, access);
+    if (use.once && stored && ReadsRowRanges(node)) {
+      ChooseParallel(node, ConsumerOf(node, above), use, access);
+    }
   }
-  if (node.kind == NodeKind::kLimit) use.to_the_end = false;
-  if (node.kind == NodeKind::kSort || node.kind == NodeKind::kAggregate) use.to_the_end = true;
+  const Ancestry ancestry{&node, above};
   const std::vector<const PlanNode*> children = Children(node);
   for (size_t i = 0; i < children.size(); ++i) {
-    Use of_child = use;
-    if (i == 1 && node.kind == NodeKind::kHashJoin) of_child.to_the_end = true;
-    if (i == 1 && (node.kind == NodeKind::kNestedLoop || node.kind == NodeKind::kRecursiveUnion)) {
-      of_child.once = false;
-    }
-    FinishNode(*children[i], &node, of_child);
+    FinishNode(*children[i], &ancestry, UseOfChild(node, i, use));
   }
 }
 
@@ -134,21 +118,26 @@ sql::RowDecoder MakeRowDecoder(const TableAccess& access) {
   return sql::RowDecoder(columns, slots);
 }
 
-std::optional<fragment::Fragment> MakeFragment(const TableAccess& scan, const Aggregate* aggregate,
-                                               fragment::Translator::Evaluate evaluate) {
-  fragment::Fragment made;
-  std::vector<int> slots(scan.table->columns.size(), -1);
-  for (auto& [column, position] : NeededColumnsOf(scan)) {
-    slots[position] = static_cast<int>(made.columns.size());
-    column.type = {fragment::PortableType(column.type)};
-    made.columns.push_back(std::move(column));
+double ReturnedRows(const PlanNode& node, const TableAccess& scan, const Consumer& consumer,
+                    const fragment::Fragment& sent) {
+  const double passing = sent.filter != nullptr ? node.rows : scan.scanned_rows;
+  if (sent.reduction == fragment::Reduction::kNone && !sent.aggregates) return passing;
+  // Each piece may return its own top rows, or all groups.
+  const double pieces = std::max(1.0, scan.scanned_rows / kRowsPerPiece);
+  if (sent.reduction == fragment::Reduction::kTop) return std::min(passing, sent.limit * pieces);
+  const bool estimated = sent.aggregates || consumer.aggregate() == nullptr;
+  return std::min(passing, estimated ? consumer.node->rows * pieces : passing / 2);
+}
+
+ColumnMark ColumnMarkOf(const catalog::TableDescriptor& table) {
+  for (const catalog::NamedValue& option : table.options) {
+    if (option.name != "columnar") continue;
+    const sql::SqlResult<sql::Datum> value = sql::TextInput({sql::oid::kBool}, option.value);
+    return value.ok() && value->is_true() ? ColumnMark::kWanted : ColumnMark::kUnwanted;
   }
-  fragment::Translator translator(std::move(slots), std::move(evaluate));
-  const bool whole_filter = translator.SetFilter(scan.filter.get(), &made);
-  if (aggregate != nullptr && !(whole_filter && AddAggregation(*aggregate, &translator, &made))) {
-    return std::nullopt;
-  }
-  return made;
+  const bool brin =
+      std::ranges::count(table.secondary, "brin", &catalog::IndexDescriptor::method) > 0;
+  return brin ? ColumnMark::kWanted : ColumnMark::kNone;
 }
 
 }  // namespace borealis::planner

@@ -11,6 +11,7 @@ namespace {
 constexpr env::Duration kPieceTimeout = std::chrono::seconds(3);
 constexpr env::Duration kScanRemembered = std::chrono::minutes(10);
 constexpr size_t kScansRememberedMax = 256;
+constexpr size_t kTablesRememberedMax = 4096;
 
 }  // namespace
 
@@ -71,6 +72,17 @@ bool FragmentClient::IsRepeated(uint64_t range_hash, uint64_t bytes_max) {
   }
   found->second.time = now;
   return true;
+}
+
+bool FragmentClient::NoteTableScan(TableId table) {
+  const env::MonotonicTime now = loop_.clock().Monotonic();
+  const auto [last, first] = table_scans_.try_emplace(table, now);
+  const bool repeated = !first && now - std::exchange(last->second, now) <= kScanRemembered;
+  if (table_scans_.size() > kTablesRememberedMax) {
+    table_scans_.erase(
+        std::ranges::min_element(table_scans_, {}, [](const auto& scan) { return scan.second; }));
+  }
+  return repeated;
 }
 
 }  // namespace borealis::storage_client

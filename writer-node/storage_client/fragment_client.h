@@ -28,6 +28,8 @@ class FragmentClient {
   // Returns whether the range was scanned within the last minutes, and had at most `bytes_max`. If
   // so, this counts as another scan.
   bool IsRepeated(uint64_t range_hash, uint64_t bytes_max);
+  // Notes a large scan of a table. Returns whether there was another within the last minutes.
+  bool NoteTableScan(TableId table);
 
  private:
   struct Scan {
@@ -41,6 +43,7 @@ class FragmentClient {
   Members* const members_;
   env::FiberGroup* const fibers_;
   std::map<uint64_t, Scan> scans_;
+  std::map<TableId, env::MonotonicTime> table_scans_;  // the last of each
   obs::Counter* const pieces_;
   obs::Counter* const failures_;
   obs::Counter* const bytes_;
