@@ -46,6 +46,11 @@ void PutExprs(const std::vector<sql::ExprPtr>& nodes, Bytes* out) {
 
 void PutHints(const Fragment& fragment, Bytes* out) {
   PutU8(out, static_cast<uint8_t>(fragment.column_use));
+  PutVarint(out, fragment.key_filters.size());
+  for (const KeyFilter& filter : fragment.key_filters) {
+    PutVarint(out, filter.slot);
+    filter.keys.Encode(out);
+  }
   PutU8(out, static_cast<uint8_t>(fragment.reduction));
   if (fragment.reduction != Reduction::kNone) PutExprs(fragment.keys, out);
   if (fragment.reduction != Reduction::kTop) return;
@@ -86,8 +91,21 @@ class FragmentReader {
     return std::ranges::all_of(out->calls, [this](Call& call) { return ReadCall(&call); });
   }
 
+  bool KeyFilters(Fragment* out) {
+    const uint64_t count = in_.Varint();
+    if (count > kKeyFiltersMax) return false;
+    while (out->key_filters.size() < count) {
+      const uint64_t slot = in_.Varint();
+      Result<sql::JoinFilter> keys = sql::JoinFilter::Decode(&in_);
+      if (!keys.ok() || slot >= columns_->size()) return false;
+      out->key_filters.push_back({static_cast<uint32_t>(slot), std::move(*keys)});
+    }
+    return true;
+  }
+
   bool Hints(Fragment* out) {
     out->column_use = static_cast<ColumnUse>(in_.U8());
+    if (!KeyFilters(out)) return false;
     out->reduction = static_cast<Reduction>(in_.U8());
     if (out->column_use > ColumnUse::kBuildNow || out->reduction > Reduction::kTop) return false;
     if (out->reduction == Reduction::kNone) return true;
@@ -205,7 +223,7 @@ Bytes EncodeFragment(const Fragment& fragment) {
 }
 
 Result<Fragment> DecodeFragment(ByteView bytes) {
-  constexpr size_t kFragmentBytesMax = 256u << 10;
+  constexpr size_t kFragmentBytesMax = (256u << 10) + kKeyFilterBytesMax;
   if (bytes.empty() || bytes.size() > kFragmentBytesMax) {
     return InvalidArgument("the fragment is empty or too long");
   }

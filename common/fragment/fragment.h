@@ -11,6 +11,7 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/sql/aggregates.h"
+#include "common/sql/batch/join_filter.h"
 #include "common/sql/expr.h"
 #include "common/sql/row.h"
 
@@ -48,6 +49,14 @@ struct Call {
   sql::ExprPtr filter = {};  // may be null
 };
 
+// Says that a join above has no use for rows whose value at `slot` does not match `keys`.
+struct KeyFilter {
+  uint32_t slot = 0;
+  sql::JoinFilter keys;
+};
+inline constexpr size_t kKeyFiltersMax = 8;
+inline constexpr size_t kKeyFilterBytesMax = 1u << 20;  // of all together
+
 // All expressions are portable (portable.h), and their slots are positions in `columns`.
 struct Fragment {
   std::vector<sql::RowColumn> columns;  // by rising id
@@ -60,6 +69,7 @@ struct Fragment {
   // The fields below only save work, and version 1 leaves them out.
   uint8_t version = kFragmentVersion;
   ColumnUse column_use = ColumnUse::kRead;
+  std::vector<KeyFilter> key_filters;
   Reduction reduction = Reduction::kNone;  // requires !aggregates
   std::vector<KeyOrder> order;             // of kTop, parallel to `keys`
   uint32_t limit = 0;                      // of kTop, from 1 to kTopRowsMax

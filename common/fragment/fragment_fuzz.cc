@@ -102,6 +102,10 @@ std::vector<Bytes> FuzzSeeds() {
     seed.reduction = reduction;
     seed.order = {{true, false}, {false, true}};
     seed.limit = 3;
+    seed.key_filters = {{0, sql::JoinFilter(0, 99, 1, 64)},
+                        {1, sql::JoinFilter(0, 1 << 30, 1, 64)}};
+    seed.key_filters[0].keys.Add(3);
+    seed.key_filters[1].keys.Add(7);
     seeds.push_back(FuzzInput(0, fragment::EncodeFragment(seed)));
   }
   for (const sql::Function& function : sql::AllFunctions()) {

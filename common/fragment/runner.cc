@@ -103,7 +103,18 @@ sql::SqlStatus Runner::AddBatch(std::span<const ByteView> stored) {
     }
   }
   SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, filter_.Apply(decoded_.First(stored.size())));
-  return AddPassed(rows);
+  return AddPassed(fragment_.key_filters.empty() ? rows : KeepMatching(rows));
+}
+
+sql::RowBatch Runner::KeepMatching(sql::RowBatch rows) {
+  matching_.clear();
+  for (const sql::Datum* row : rows) {
+    const auto matches = [row](const KeyFilter& filter) {
+      return filter.keys.MayMatch(row[filter.slot]);
+    };
+    if (std::ranges::all_of(fragment_.key_filters, matches)) matching_.push_back(row);
+  }
+  return matching_;
 }
 
 sql::SqlStatus Runner::AddPassed(sql::RowBatch rows) {

@@ -59,6 +59,7 @@ class Runner final : private sql::SessionContext {
 
   void PrepareKeysAndCalls();
   sql::SqlStatus AddBatch(std::span<const ByteView> stored);
+  sql::RowBatch KeepMatching(sql::RowBatch rows);
   ByteView RecordOf(const sql::Datum* row);
   sql::SqlStatus Reduce(sql::RowBatch rows, sql::RowBatch keys);
   sql::SqlResult<uint32_t> FindOrAddGroup(const sql::Datum* key);
@@ -71,6 +72,7 @@ class Runner final : private sql::SessionContext {
   const sql::RowDecoder decoder_;
   sql::BatchBuffer decoded_;
   sql::BatchFilter filter_;
+  std::vector<const sql::Datum*> matching_;
   Bytes records_;
   Bytes record_;
   sql::Row key_;

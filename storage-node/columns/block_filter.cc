@@ -1,6 +1,7 @@
 #include "storage-node/columns/block_filter.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <utility>
 
@@ -45,9 +46,54 @@ void BlockFilter::Bind(const SegmentView& view) {
       behind_barrier_ = behind_barrier_ || fragment::IsBarrier(*conjunct.expr);
     }
   }
+  BindKeyFilters(&parts);
   parts.push_back(WithinTopBound());
   predicate_ = Predicate::All(std::move(parts));
   top_bound_ = Predicate::Always();
+}
+
+// Adds a predicate for the range of each filter's keys, which can rule out the whole segment.
+void BlockFilter::BindKeyFilters(std::vector<Predicate>* parts) {
+  early_filters_.clear();
+  late_filters_.clear();
+  for (const fragment::KeyFilter& filter : runner_->fragment().key_filters) {
+    const Column& column = view_->column(filter.slot);
+    const bool early = !behind_barrier_ && column.encoding() == Column::Encoding::kInteger;
+    (early ? early_filters_ : late_filters_).push_back(&filter);
+    if (!early) continue;
+    const int64_t low = std::max(filter.keys.min(), column.min());
+    const int64_t high = std::min(filter.keys.max(), column.max());
+    const auto code = [&column](int64_t number) {
+      return static_cast<uint64_t>(number) - static_cast<uint64_t>(column.min());
+    };
+    parts->push_back(low <= high ? Predicate::Range(column, code(low), code(high))
+                                 : Predicate::Never());
+  }
+}
+
+// Moves the rows that may match to the front, and returns their number.
+size_t BlockFilter::KeepMatching(const fragment::KeyFilter& filter, size_t first_row,
+                                 std::span<uint16_t> rows) const {
+  const Column& column = view_->column(filter.slot);
+  size_t kept = 0;
+  if (column.encoding() != Column::Encoding::kInteger) {
+    sql::Datum value;
+    for (const uint16_t row : rows) {
+      rows[kept] = row;
+      kept += !column.Borrow(column.CodeAt(first_row + row), &value) || filter.keys.MayMatch(value);
+    }
+    return kept;
+  }
+  std::array<int64_t, kBlockRows> block;
+  int64_t* const keys = block.data();
+  uint16_t* const offsets = rows.data();
+  LoadNumbers(column.CodesFrom(first_row), rows, column.min(), keys);
+  const int64_t max = column.max();  // NULL is the number after it
+  for (size_t i = 0; i < rows.size(); ++i) {
+    offsets[kept] = offsets[i];
+    kept += keys[i] <= max && filter.keys.MayContain(keys[i]);
+  }
+  return kept;
 }
 
 // Returns a predicate that holds at least for the rows that can still be among the top ones.
@@ -79,9 +125,11 @@ sql::SqlResult<Selection> BlockFilter::Apply(size_t first_row, std::span<uint8_t
   top_bound_.Apply(first_row, mask);
   predicate_.Apply(first_row, mask);
   size_t count = SelectRows(mask, out);
+  for (const auto* filter : early_filters_) count = KeepMatching(*filter, first_row, {out, count});
   for (Conjunct* conjunct : remaining_) {
     SQL_ASSIGN_OR_RETURN(count, KeepPassing(conjunct, first_row, {out, count}));
   }
+  for (const auto* filter : late_filters_) count = KeepMatching(*filter, first_row, {out, count});
   return Selection(out, count);
 }
 

@@ -35,6 +35,9 @@ class BlockFilter {
   };
 
   void AddConjuncts(const sql::Expr& condition);
+  void BindKeyFilters(std::vector<Predicate>* parts);
+  size_t KeepMatching(const fragment::KeyFilter& filter, size_t first_row,
+                      std::span<uint16_t> rows) const;
   Predicate WithinTopBound() const;
   sql::SqlResult<size_t> KeepPassing(Conjunct* conjunct, size_t first_row,
                                      std::span<uint16_t> rows);
@@ -47,6 +50,8 @@ class BlockFilter {
   Predicate predicate_ = Predicate::Always();
   std::vector<Conjunct*> remaining_;  // those that are not part of predicate_
   bool behind_barrier_ = false;       // one of those is a barrier
+  // The fragment's key filters that come before the remaining conjuncts, and the others.
+  std::vector<const fragment::KeyFilter*> early_filters_, late_filters_;
   Predicate top_bound_ = Predicate::Always();
   size_t blocks_ = 0;  // since Bind()
 };

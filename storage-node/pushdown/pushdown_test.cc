@@ -192,6 +192,12 @@ class PieceTest : public ::testing::Test {
     Fragment made;
     made.columns = Columns();
     if (Below(4) != 0) made.filter = RandomCondition(2);
+    if (Below(4) == 0) {
+      const int low = Below(2) == 0 ? -3 : Below(kKeys);
+      sql::JoinFilter keys(low, low + (Below(2) == 0 ? 100 : 1 << 30), 30, 1024);
+      for (int i = 0; i < 30; ++i) keys.Add(low + Below(50));
+      made.key_filters.push_back({static_cast<uint32_t>(Below(9)), std::move(keys)});
+    }
     const int kind = Below(5);
     if (kind == 0) return made;
     for (int keys = Below(3) + (kind < 3 ? 1 : 0); keys > 0; --keys) {
@@ -272,7 +278,7 @@ TEST_F(PieceTest, RandomFragmentsAgreeWithTheStoreBesideChanges) {
     column_rows += counts_.column_rows;
     skipped += counts_.skipped_segments;
   }
-  EXPECT_GT(column_rows, 200000u);
+  EXPECT_GT(column_rows, 150000u);
   EXPECT_GT(skipped, 100u);
 }
 

@@ -64,6 +64,12 @@ class FamilyScanOp final : public Operator {
 
   void OfferGroupSink(PartialGroupSink* sink) override { sink_ = sink; }
 
+  bool OfferFilter(const PushedFilter& filter) override {
+    const bool is_column = filter.slot < node_.family->members[0].positions.size();
+    if (is_column) filters_.push_back(filter);
+    return is_column;
+  }
+
  private:
   static constexpr size_t kKeptScansMax = 8;
 
@@ -101,6 +107,10 @@ class FamilyScanOp final : public Operator {
     if (scan == nullptr) {
       scan = Build(state_, *node_.scans[member]);
       if (sink_ != nullptr && scan->YieldsBatches()) scan->OfferGroupSink(sink_);
+      for (const PushedFilter& filter : filters_) {
+        const int position = node_.family->members[member].positions[filter.slot];
+        if (position >= 0) scan->OfferFilter(filter.At(static_cast<size_t>(position)));
+      }
     }
     SQL_RETURN_IF_ERROR(scan->Open());
     return scan.get();
@@ -191,6 +201,7 @@ class FamilyScanOp final : public Operator {
   const Datum* own_values_ = nullptr;  // own_ as a batch
   sql::BatchBuffer widened_;
   PartialGroupSink* sink_ = nullptr;
+  std::vector<PushedFilter> filters_;
 };
 
 }  // namespace

@@ -23,6 +23,7 @@ constexpr size_t kParallelRangesMax = 64;
 constexpr size_t kPiecesPerWorker = 3;  // so that a member need not wait for its next
 constexpr double kShareMax = 1.1;       // of the mean number of pieces, for one member
 constexpr uint32_t kPieceRows = 32768;
+constexpr size_t kLargeFragmentBytes = 64u << 10;  // each piece carries it, so they are made larger
 // Column segments are faster than the pool if members return at most this share of the rows.
 constexpr double kReturnedShareMax = 0.6;
 // A forced scan begins with small pieces, so that small tables are cut too.
@@ -87,11 +88,10 @@ ParallelScan::ParallelScan(ExecState* state, const planner::PlanNode& node,
       client_(client),
       inbox_(std::make_shared<Inbox>(env::CurrentFiberLoop())) {}
 
-SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(ExecState* state,
-                                                             const planner::PlanNode& node,
-                                                             const planner::TableAccess& access,
-                                                             const planner::Aggregate* aggregate,
-                                                             const std::vector<KeyRange>& ranges) {
+SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(
+    ExecState* state, const planner::PlanNode& node, const planner::TableAccess& access,
+    const planner::Aggregate* aggregate, const std::vector<KeyRange>& ranges,
+    std::span<const sql::ColumnFilter> filters) {
   std::unique_ptr<ParallelScan> scan;
   txn::Txn& txn = state->txn();
   sql::SessionContext* const session = state->context.session;
@@ -112,7 +112,11 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(ExecState* state,
   };
   const planner::Consumer consumer = planner::ConsumerOf(state->plan, node);
   const bool aggregates = aggregate != nullptr && aggregate == consumer.aggregate();
-  fragment::Fragment made = planner::MakeFragment(access, consumer, aggregates, evaluate);
+  bool whole_filter = false;
+  fragment::Fragment made =
+      planner::MakeFragment(access, consumer, aggregates, evaluate, &whole_filter);
+  // A join's filter is on the consumer's result, and must not change which rows that is made of.
+  if (consumer.node == nullptr) planner::AddKeyFilters(access, filters, &made);
   env::HoldLoopLock();  // a sub-select may have released it
   made.unicode = session->UnicodeAware();
   made.column_use = ColumnUseOf(session, *access.table);
@@ -122,6 +126,7 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(ExecState* state,
   scan.reset(new ParallelScan(state, node, client));
   scan->version_ = *version;
   scan->fragment_ = std::move(made);
+  scan->whole_filter_ = whole_filter;
   scan->forced_ = forced;
   scan->ranges_hash_ = HashOfRanges(ranges);
   const double returned_rows = planner::ReturnedRows(node, access, consumer, scan->fragment_);
@@ -143,7 +148,8 @@ SqlResult<std::vector<MemberId>> ParallelScan::ChooseMembers(const planner::Tabl
                                                              double returned_rows) {
   if (forced_) return client_->Workers();
   const Pooled pooled = PooledOf(state_->txn(), access.scanned_rows, ranges);
-  const bool beats_pool = returned_rows <= access.scanned_rows * kReturnedShareMax;
+  const bool beats_pool =
+      returned_rows <= access.scanned_rows * kReturnedShareMax || !fragment_.key_filters.empty();
   if (pooled.most && !beats_pool) return std::vector<MemberId>();
   ColumnUse& use = fragment_.column_use;
   if (use == ColumnUse::kBuildNow) return client_->Workers();
@@ -222,7 +228,6 @@ ParallelScan::Worker* ParallelScan::ChooseWorker() {
 
 void ParallelScan::Send(Pieces::iterator piece, Worker* worker) {
   const size_t doublings = std::min<size_t>(sent_++ / 4, 16);
-  const uint32_t rows = forced_ ? std::min(kForcedPieceRows << doublings, kPieceRows) : kPieceRows;
   piece->stage = Stage::kSent;
   ++worker->running;
   ++worker->sent;
@@ -231,6 +236,8 @@ void ParallelScan::Send(Pieces::iterator piece, Worker* worker) {
     fragment_.version = worker->old ? fragment::kOldestFragmentVersion : fragment::kFragmentVersion;
     encoded = fragment::EncodeFragment(fragment_);
   }
+  const uint32_t most = encoded.size() > kLargeFragmentBytes ? 2 * kPieceRows : kPieceRows;
+  const uint32_t rows = forced_ ? std::min(kForcedPieceRows << doublings, most) : most;
   client_->Start(worker->member,
                  fragment::EncodeFragmentRequest(
                      {version_, piece->range.start, piece->range.end, rows, encoded}),

@@ -4,6 +4,7 @@
 
 #include <list>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "common/fragment/fragment.h"
@@ -27,15 +28,19 @@ class ParallelScan {
   };
 
   // Returns null if a plain scan is to read the ranges, which are ascending and apart. `aggregate`
-  // is the node whose partial aggregation members may do, or null.
+  // is the node whose partial aggregation members may do, or null. `filters` are those of joins
+  // above.
   static SqlResult<std::unique_ptr<ParallelScan>> Start(ExecState* state,
                                                         const planner::PlanNode& node,
                                                         const planner::TableAccess& access,
                                                         const planner::Aggregate* aggregate,
-                                                        const std::vector<KeyRange>& ranges);
+                                                        const std::vector<KeyRange>& ranges,
+                                                        std::span<const sql::ColumnFilter> filters);
 
   // Returns whether records are groups rather than rows.
   bool aggregates() const { return fragment_.aggregates; }
+  // Returns whether records have passed all of the scan's filter.
+  bool filters_wholly() const { return whole_filter_; }
   // Returns false at the end.
   SqlResult<bool> Next(Part* part);
 
@@ -82,6 +87,7 @@ class ParallelScan {
   fragment::Fragment fragment_;
   Bytes encoded_;      // fragment_, once a piece has been sent
   Bytes encoded_old_;  // the same in the oldest version, once a member has needed it
+  bool whole_filter_ = false;
   bool forced_ = false;
   uint64_t ranges_hash_ = 0;
   Pieces pieces_;  // in key order

@@ -26,6 +26,7 @@ bool RangeScan::OfferFilter(const PushedFilter& filter) {
 
 void RangeScan::Start(std::vector<KeyRange> ranges, bool backward) {
   parallel_ = nullptr;
+  selector_.set_input_has_passed(false);
   if (reader_->access().parallel != planner::ParallelScan::kNever && !walker_.may_jump()) {
     undecided_ = std::exchange(ranges, {});
   }
@@ -33,12 +34,14 @@ void RangeScan::Start(std::vector<KeyRange> ranges, bool backward) {
 }
 
 SqlResult<bool> RangeScan::Advance() {
+  selector_.set_input_has_passed(false);
   if (!undecided_.empty()) {
     std::vector<KeyRange> ranges = std::exchange(undecided_, {});
     const bool partial = sink_ != nullptr && reader_->access().partial_aggregation;
     SQL_ASSIGN_OR_RETURN(parallel_,
                          ParallelScan::Start(state_, node_, reader_->access(),
-                                             partial ? &sink_->aggregate_node() : nullptr, ranges));
+                                             partial ? &sink_->aggregate_node() : nullptr, ranges,
+                                             selector_.filters().Current()));
     if (parallel_ == nullptr) {
       walker_.Start(std::move(ranges), false);
       return true;
@@ -52,7 +55,7 @@ SqlResult<bool> RangeScan::Advance() {
       walker_.Start(std::move(part.range.start), std::move(part.range.end), false);
       return true;
     } else if (!parallel_->aggregates()) {
-      // They go through the filter again, as members may have applied only a part of it.
+      selector_.set_input_has_passed(parallel_->filters_wholly());
       walker_.StartWithRows(std::move(part.records));
       return true;
     } else {

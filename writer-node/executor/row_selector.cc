@@ -60,13 +60,14 @@ SqlResult<sql::RowBatch> RowSelector::Select(std::span<const txn::RowView> input
     Take(input);
   }
   rows_seen_ += taken_;
-  const bool in_stages = condition_decoder_ && !filtered && passing_ < kPassingMax;
+  const bool in_stages =
+      !input_has_passed_ && condition_decoder_ && !filtered && passing_ < kPassingMax;
   SQL_ASSIGN_OR_RETURN(sql::RowBatch rows,
                        entries_ != nullptr
                            ? DecodeEntries(input)
                            : Decode(in_stages ? *condition_decoder_ : reader_->decoder()));
   if (filtered) rows = KeepMatching(rows);
-  if (condition_ == nullptr || rows.empty()) return rows;
+  if (condition_ == nullptr || input_has_passed_ || rows.empty()) return rows;
   SQL_ASSIGN_OR_RETURN(rows, KeepPassing(rows));
   return in_stages ? Decode(reader_->decoder()) : rows;
 }

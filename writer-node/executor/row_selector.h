@@ -21,6 +21,8 @@ class RowSelector {
 
   const sql::Expr* condition() const { return condition_; }
   ScanFilters& filters() { return filters_; }
+  // Says whether members have tested the condition on the coming input, so that Select() need not.
+  void set_input_has_passed(bool passed) { input_has_passed_ = passed; }
 
   // Takes the first few of the input, at least one, and returns those that pass. They borrow from
   // the input, and are valid until the next call.
@@ -49,6 +51,7 @@ class RowSelector {
   sql::BatchBuffer rows_;
   std::vector<const Datum*> matching_;
 
+  bool input_has_passed_ = false;
   size_t taken_ = 0;
   std::vector<ByteView> values_;     // of the rows that are still in question
   std::vector<uint32_t> positions_;  // of the same

@@ -182,7 +182,8 @@ std::vector<std::pair<sql::RowColumn, uint32_t>> NeededColumnsOf(const TableAcce
 }
 
 fragment::Fragment MakeFragment(const TableAccess& scan, const Consumer& consumer, bool aggregate,
-                                const fragment::Translator::Evaluate& evaluate) {
+                                const fragment::Translator::Evaluate& evaluate,
+                                bool* whole_filter) {
   fragment::Fragment made;
   std::vector<int> slots(scan.table->columns.size(), -1);
   for (auto& [column, position] : NeededColumnsOf(scan)) {
@@ -191,11 +192,28 @@ fragment::Fragment MakeFragment(const TableAccess& scan, const Consumer& consume
     made.columns.push_back(std::move(column));
   }
   fragment::Translator translator(std::move(slots), evaluate);
-  const bool whole_filter = translator.SetFilter(scan.filter.get(), &made);
-  if (whole_filter && consumer.node != nullptr) {
+  const bool whole = translator.SetFilter(scan.filter.get(), &made);
+  if (whole_filter != nullptr) *whole_filter = whole;
+  if (whole && consumer.node != nullptr) {
     AddConsumerWork(consumer, aggregate, &translator, &made);
   }
   return made;
+}
+
+void AddKeyFilters(const TableAccess& scan, std::span<const sql::ColumnFilter> filters,
+                   fragment::Fragment* out) {
+  size_t bytes = 0;
+  for (const sql::ColumnFilter& filter : filters) {
+    const auto column =
+        std::ranges::find(out->columns, scan.table->columns[filter.slot].id, &sql::RowColumn::id);
+    if (column == out->columns.end() || out->key_filters.size() == fragment::kKeyFiltersMax ||
+        bytes + filter.keys->bytes() > fragment::kKeyFilterBytesMax) {
+      continue;
+    }
+    bytes += filter.keys->bytes();
+    out->key_filters.push_back(
+        {static_cast<uint32_t>(column - out->columns.begin()), *filter.keys});
+  }
 }
 
 }  // namespace borealis::planner

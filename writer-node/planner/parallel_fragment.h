@@ -1,6 +1,7 @@
 // Builds the fragment that members run for a scan (docs/design/parallel-query.md).
 #pragma once
 
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -36,8 +37,14 @@ Consumer ConsumerOf(const Plan& plan, const PlanNode& scan);
 std::vector<std::pair<sql::RowColumn, uint32_t>> NeededColumnsOf(const TableAccess& access);
 
 // Returns the fragment of a scan, with as much of its filter and of the consumer's work as is
-// portable. It has a partial aggregation only if that is asked for.
+// portable. It has a partial aggregation only if that is asked for. *whole_filter, if given, says
+// whether it has all of the filter.
 fragment::Fragment MakeFragment(const TableAccess& scan, const Consumer& consumer, bool aggregate,
-                                const fragment::Translator::Evaluate& evaluate);
+                                const fragment::Translator::Evaluate& evaluate,
+                                bool* whole_filter = nullptr);
+
+// Adds the filters of joins, whose slots are those of the table's row, as far as there is room.
+void AddKeyFilters(const TableAccess& scan, std::span<const sql::ColumnFilter> filters,
+                   fragment::Fragment* out);
 
 }  // namespace borealis::planner
