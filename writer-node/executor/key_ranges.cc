@@ -58,6 +58,7 @@ SqlResult<ColumnBounds> EvalBounds(ExecState* state, std::span<const sql::KeyCol
   ColumnBounds out;
   if (conditions.equal.size() == columns.size()) return out;
   const sql::KeyColumn& column = columns[conditions.equal.size()];
+  out.restricts = conditions.not_null;
   SQL_RETURN_IF_ERROR(EvalBound(state, column, conditions.lower, true, &out));
   SQL_RETURN_IF_ERROR(EvalBound(state, column, conditions.upper, false, &out));
   if (conditions.like_pattern != nullptr) {

@@ -1,118 +1,16 @@
-// Chooses how one table is read, and builds the scan.
+// Builds the scan of one table.
 #include <algorithm>
-#include <cmath>
 
-#include "common/sql/collation.h"
-#include "common/sql/key.h"
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/pg_catalog/reader.h"
+#include "writer-node/planner/access_choice.h"
 #include "writer-node/planner/family.h"
-#include "writer-node/planner/index_paths.h"
 #include "writer-node/planner/selectivity.h"
 
 namespace borealis::planner {
 namespace {
 
-// The share of an ordered scan that is expected to run below a LIMIT.
-constexpr double kLimitedShare = 0.1;
 constexpr double kVirtualKeyRows = 5;
-// Statistics know nothing of terms, so a search is expected to find this share of the rows. Each
-// costs an entry in a few lists, and a fetch.
-constexpr double kSearchShare = 0.01, kSearchRowCost = 4;
-
-std::vector<const sql::Expr*> MovableConditions(const std::vector<Conjunct*>& conjuncts) {
-  std::vector<const sql::Expr*> out;
-  for (const Conjunct* conjunct : conjuncts) {
-    if (conjunct->movable) out.push_back(conjunct->expr);
-  }
-  return out;
-}
-
-// Returns whether every match of the path has the condition in the given list.
-bool InAllMatches(const IndexPath& path, std::vector<const sql::Expr*> IndexMatch::*list,
-                  const sql::Expr* condition) {
-  return std::all_of(path.begin(), path.end(), [&](const IndexMatch& match) {
-    return std::find((match.*list).begin(), (match.*list).end(), condition) != (match.*list).end();
-  });
-}
-
-bool UsesOneIndex(const IndexPath& path) {
-  return std::all_of(path.begin(), path.end(),
-                     [&path](const IndexMatch& match) { return match.index == path[0].index; });
-}
-
-bool IsPointPath(const IndexPath& path) {
-  return path.size() == 1 && path[0].point;
-}
-
-// Returns a Rel without a node, with the order and the constant columns of the path's rows.
-Rel DescribePath(const binder::From& from, const IndexPath& path, bool backward) {
-  const catalog::TableDescriptor& table = *from.table;
-  const IndexMatch& first = path[0];
-  Rel rel;
-  if (!UsesOneIndex(path)) return rel;
-  // Entries with equal columns come in the order of the primary key, which they end with.
-  std::vector<catalog::IndexColumn> parts = first.index->columns;
-  if (!first.index->unique) {
-    parts.insert(parts.end(), table.primary.columns.begin(), table.primary.columns.end());
-  }
-  for (size_t i = 0; i < parts.size(); ++i) {
-    const bool fixed = i < first.fixed.size() && static_cast<int>(i) != first.range.any_position &&
-                       InAllMatches(path, &IndexMatch::fixed, first.fixed[i]);
-    const int position =
-        parts[i].expression_sql.empty() ? table.ColumnPosition(parts[i].column) : -1;
-    if (position < 0 ||
-        !sql::SameOrder(table.KeyType(parts[i]).collation.get(),
-                        from.columns[static_cast<size_t>(position)].type.collation.get())) {
-      if (fixed) continue;
-      break;
-    }
-    OrderedColumn column;
-    column.id = from.columns[static_cast<size_t>(position)].id;
-    column.descending = parts[i].descending != backward;
-    column.nulls_first = parts[i].nulls_first != backward;
-    column.not_null = table.columns[static_cast<size_t>(position)].not_null;
-    if (!IsPointPath(path)) rel.order.push_back(column);
-    if (fixed) rel.constant.insert(column.id);
-  }
-  return rel;
-}
-
-struct PathChoice {
-  IndexPath* path = nullptr;
-  bool backward = false;
-  double rows = 0;
-  double cost = 0;
-};
-
-// A path whose order is asked for saves the sort, and ends early below a LIMIT.
-PathChoice ChoosePath(Planner& planner, const binder::From& from, std::vector<IndexPath>* paths,
-                      const SortRequest* sort) {
-  PathChoice best;
-  double best_cost = 0;
-  for (IndexPath& path : *paths) {
-    PathChoice choice{&path};
-    for (const IndexMatch& match : path) {
-      choice.rows += match.rows;
-      choice.cost += match.cost;
-    }
-    double cost = choice.cost;
-    if (sort != nullptr && !IsPointPath(path)) {
-      const bool forward = planner.Satisfies(DescribePath(from, path, false), *sort);
-      choice.backward = !forward && planner.Satisfies(DescribePath(from, path, true), *sort);
-      if (!forward && !choice.backward) {
-        cost += choice.rows * std::log2(choice.rows + 2) / 2;
-      } else if (sort->limited) {
-        cost = std::max(1.0, cost * kLimitedShare);
-      }
-    }
-    if (best.path == nullptr || cost < best_cost) {
-      best = choice;
-      best_cost = cost;
-    }
-  }
-  return best;
-}
 
 IndexRange LowerRange(Planner& planner, IndexRange range) {
   const auto lower = [&planner](ExprPtr& value) {
@@ -141,28 +39,6 @@ std::unique_ptr<PointGet> MakePointGet(IndexRange range) {
   return get;
 }
 
-// Whether a key gives the value back. It loses the padding of char(n), the scale of a numeric, and
-// the sign of a float's zero.
-bool KeyKeepsValue(const sql::Type& type) {
-  const sql::TypeOid oid = sql::BaseType(type).oid;
-  return sql::IsKeyDecodable(type) && oid != sql::oid::kBpchar && oid != sql::oid::kNumeric &&
-         oid != sql::oid::kFloat4 && oid != sql::oid::kFloat8;
-}
-
-bool EntriesSuffice(const catalog::TableDescriptor& table, const catalog::IndexDescriptor& index,
-                    const std::vector<bool>& needed) {
-  std::vector<bool> missing = needed;
-  for (const auto* parts : {&index.columns, &table.primary.columns}) {
-    for (const catalog::IndexColumn& part : *parts) {
-      if (!part.expression_sql.empty()) continue;
-      const auto position = static_cast<size_t>(table.ColumnPosition(part.column));
-      if (needed[position] && !KeyKeepsValue(table.KeyType(part))) return false;
-      missing[position] = false;
-    }
-  }
-  return std::find(missing.begin(), missing.end(), true) == missing.end();
-}
-
 template <typename Scan>
 PlanPtr FinishScan(Planner& planner, const binder::From& from, std::unique_ptr<Scan> scan,
                    const std::vector<Conjunct*>& filter) {
@@ -171,14 +47,22 @@ PlanPtr FinishScan(Planner& planner, const binder::From& from, std::unique_ptr<S
   return scan;
 }
 
-PlanPtr MakeScan(Planner& planner, const binder::From& from, const PathChoice& choice,
+void LowerSearch(Planner& planner, IndexSearch* search) {
+  if (search->argument != nullptr) search->argument = planner.Lower(*search->argument, {});
+  for (IndexSearch& part : search->parts) LowerSearch(planner, &part);
+}
+
+PlanPtr MakeScan(Planner& planner, const binder::From& from, AccessChoice& choice,
                  const std::vector<Conjunct*>& filter) {
   const catalog::TableDescriptor& table = *from.table;
-  IndexPath& path = *choice.path;
-  const bool primary = path[0].index == &table.primary;
-  if (primary && !path[0].restricts) {
+  IndexPath& path = choice.path;
+  if (path[0].index == &table.primary && !path[0].restricts) {
     auto scan = std::make_unique<TableScan>();
     scan->backward = choice.backward;
+    scan->distinct_columns = choice.distinct_columns;
+    scan->scanned_rows = choice.scanned_rows;
+    scan->search = std::move(choice.search);
+    if (scan->search) LowerSearch(planner, &*scan->search);
     return FinishScan(planner, from, std::move(scan), filter);
   }
   IndexRange first = LowerRange(planner, std::move(path[0].range));
@@ -189,12 +73,13 @@ PlanPtr MakeScan(Planner& planner, const binder::From& from, const PathChoice& c
     scan->alternatives.push_back(LowerRange(planner, std::move(path[i].range)));
   }
   scan->backward = choice.backward;
+  scan->skipped_columns = path[0].skipped_columns;
+  scan->distinct_columns = choice.distinct_columns;
+  scan->scanned_rows = choice.scanned_rows;
+  scan->index_only = UsesOneIndex(path) && path[0].index_only;
   IndexScan& made = *scan;
   PlanPtr node = FinishScan(planner, from, std::move(scan), filter);
-  if (UsesOneIndex(path)) {
-    made.index_only = !primary && EntriesSuffice(table, *path[0].index, made.needed);
-    return node;
-  }
+  if (UsesOneIndex(path)) return node;
   for (const catalog::IndexColumn& part : table.primary.columns) {
     made.needed[static_cast<size_t>(table.ColumnPosition(part.column))] = true;
   }
@@ -271,17 +156,20 @@ ExprPtr NarrowedInteger(ExprPtr value, const sql::Type& column) {
 
 // Serves lookup joins, which use equalities only.
 std::optional<AccessPath> Planner::PathOf(const binder::From& from,
-                                          const catalog::IndexDescriptor& index, double /*rows*/,
-                                          const std::vector<Conjunct*>& conjuncts, bool /*lists*/) {
+                                          const catalog::IndexDescriptor& index,
+                                          const std::vector<Conjunct*>& conjuncts) {
   if (from.table->is_virtual || index.state != catalog::IndexState::kPublic ||
       !index.predicate_sql.empty() || !catalog::HasEntries(index)) {
     return std::nullopt;
   }
-  IndexMatch match =
+  std::optional<IndexMatch> found =
       IndexPathFinder(*this, from).MatchEqualities(index, MovableConditions(conjuncts));
+  if (!found) return std::nullopt;
+  IndexMatch& match = *found;
   AccessPath path;
   path.index = &index;
   path.point = match.point;
+  path.index_only = match.index_only;
   path.rows = match.rows;
   path.cost = match.cost;
   for (size_t i = 0; i < match.fixed.size(); ++i) {
@@ -305,41 +193,31 @@ void Planner::FillAccess(const binder::From& from, TableAccess* access, PlanNode
   NoteAccess(from.table);
   access->table = from.table;
   access->alias = from.alias;
-  const bool whole = !from.columns.empty() && whole_rows_.count(from.columns[0].id) > 0;
   for (const binder::BoundColumn& column : from.columns) {
-    access->needed.push_back(whole || used_.count(column.id) > 0);
+    access->needed.push_back(NeedsColumn(from, access->needed.size()));
     node->columns.push_back({column.name, column.type});
   }
+}
+
+bool Planner::NeedsColumn(const binder::From& from, size_t position) const {
+  return used_.contains(from.columns[position].id) || whole_rows_.contains(from.columns[0].id);
 }
 
 Rel Planner::PlanTable(const binder::From& from, std::vector<Conjunct*> conjuncts,
                        const SortRequest* sort) {
   if (from.table->is_virtual) return PlanVirtualTable(*this, from, conjuncts);
   if (from.family != nullptr) return PlanFamily(*this, from, conjuncts, sort);
-  const std::vector<const sql::Expr*> conditions = MovableConditions(conjuncts);
-  IndexPathFinder finder(*this, from);
-  std::vector<IndexPath> paths = finder.FindAll(conditions);
-  PathChoice choice = ChoosePath(*this, from, &paths, sort);
-  std::optional<IndexSearch> search = finder.FindSearch(conditions);
-  const double found = std::max(1.0, RowCount(*from.table) * kSearchShare);
-  if (search && found * kSearchRowCost < choice.cost) {
-    choice = {&paths.front(), false, found, found * kSearchRowCost};
-  } else {
-    search.reset();
-  }
-  Rel rel = DescribePath(from, *choice.path, choice.backward);
+  AccessChoice choice = ChooseAccess(*this, from, conjuncts, sort);
+  Rel rel;
   rel.ids = IdsOf(from.columns);
+  rel.order = std::move(choice.order);
+  rel.constant = std::move(choice.constant);
   for (Conjunct* conjunct : conjuncts) conjunct->used = true;
-  std::erase_if(conjuncts, [&choice](const Conjunct* conjunct) {
-    return InAllMatches(*choice.path, &IndexMatch::exact, conjunct->expr);
-  });
+  std::erase_if(conjuncts, [&](const Conjunct* c) { return Fulfills(choice.path, c->expr); });
   rel.node = MakeScan(*this, from, choice, conjuncts);
-  dynamic_cast<TableAccess&>(*rel.node).scanned_rows = choice.rows;
-  if (search) static_cast<TableScan&>(*rel.node).search = std::move(search);
-  const double passing =
-      choice.rows <= 1 ? 1 : RowCount(*from.table) * Selectivity(*this, from, conditions);
-  rel.node->rows = std::max(1.0, std::min(choice.rows, passing));
-  rel.node->cost = std::max(1.0, choice.cost);
+  rel.node->rows = choice.estimate.rows;
+  rel.node->cost = choice.estimate.cost;
+  rel.node->startup_cost = choice.estimate.startup;
   return rel;
 }
 

@@ -173,29 +173,38 @@ class Describer {
     if (scan.backward) out_.heading += " Backward";
     Identity("Scan Direction", scan.backward ? "Backward" : "Forward");
     Using(scan, scan.index);
-    IndexCondition(RangeConditions(scan));
+    IndexCondition(RangeConditions(scan, scan.skipped_columns));
+    if (scan.skipped_columns > 0) Detail("Skipped Columns", std::to_string(scan.skipped_columns));
+    DescribeJumps(scan.distinct_columns);
     for (const IndexRange& range : scan.alternatives) {
       index_ = table_->FindIndex(range.index);
       Detail("Or Index Cond", index_->name + " (" + Joined(RangeConditions(range), " AND ") + ")");
     }
   }
 
-  Texts RangeConditions(const IndexRange& range) const {
+  void DescribeJumps(size_t distinct_columns) {
+    if (distinct_columns > 0) Detail("Distinct Columns", std::to_string(distinct_columns));
+  }
+
+  Texts RangeConditions(const IndexRange& range, size_t skipped = 0) const {
     std::string any = Joined(ExprTexts(range.any), ", ");
     any = range.any_is_array ? "ANY (" + any + ")" : "ANY {" + any + "}";
     Texts parts;
     for (const ExprPtr& value : range.equal) {
       const size_t i = parts.size();
-      parts.push_back(i < range.is_null.size() && range.is_null[i]
-                          ? KeyCondition(i, "IS", "NULL")
-                          : KeyCondition(i, "=", value == nullptr ? any : ExprText(*value)));
+      parts.push_back(
+          i < range.is_null.size() && range.is_null[i]
+              ? KeyCondition(skipped + i, "IS", "NULL")
+              : KeyCondition(skipped + i, "=", value == nullptr ? any : ExprText(*value)));
     }
     const auto bound = [&](const sql::Expr& value, const char* op) {
-      parts.push_back(KeyCondition(range.equal.size(), op, ExprText(value)));
+      parts.push_back(KeyCondition(skipped + range.equal.size(), op, ExprText(value)));
     };
     if (range.lower) bound(*range.lower->value, range.lower->inclusive ? ">=" : ">");
     if (range.upper) bound(*range.upper->value, range.upper->inclusive ? "<=" : "<");
     if (range.like_pattern != nullptr) bound(*range.like_pattern, "~~");
+    if (range.not_null)
+      parts.push_back(KeyCondition(skipped + range.equal.size(), "IS", "NOT NULL"));
     return parts;
   }
 
@@ -210,6 +219,7 @@ class Describer {
   void DescribeLookupJoin(const LookupJoin& join) {
     JoinType("Lookup", "Lookup Join");
     Using(join, join.index);
+    if (join.index_only) Detail("Index Only", "true");
     On(join);
     Texts parts;
     for (const std::string& key : ExprTexts(join.keys, input_)) {
@@ -262,16 +272,27 @@ class Describer {
 
   void DescribeSort(const Sort& sort) {
     Type("Sort", sort.limit != nullptr ? "Top-N Sort" : "Sort");
+    if (sort.presorted > 0) Type("Incremental Sort");
+    const Texts keys = SortKeyTexts(sort.keys);
+    List("Sort Key", keys);
+    List("Presorted Key", {keys.begin(), keys.begin() + static_cast<ptrdiff_t>(sort.presorted)});
+  }
+
+  Texts SortKeyTexts(const std::vector<SortKey>& order) const {
     Texts keys;
-    for (const SortKey& key : sort.keys) {
+    for (const SortKey& key : order) {
       keys.push_back(input_[static_cast<size_t>(key.slot)] + (key.descending ? " DESC" : ""));
       if (key.nulls_first == key.descending) continue;
       keys.back() += key.nulls_first ? " NULLS FIRST" : " NULLS LAST";
     }
-    List("Sort Key", std::move(keys));
+    return keys;
   }
 
   void DescribeSetOp(const SetOp& op) {
+    if (!op.order.empty()) {
+      Type("Merge Append");
+      return List("Sort Key", SortKeyTexts(op.order));
+    }
     if (op.op == parser::SetOp::kUnion && op.all) return Type("Append");
     const std::string command = op.op == parser::SetOp::kUnion       ? "Union"
                                 : op.op == parser::SetOp::kIntersect ? "Intersect"
@@ -309,6 +330,7 @@ class Describer {
         return Type("Values Scan");
       case NodeKind::kTableScan:
         if (As<TableScan>().search) return DescribeSearch(As<TableScan>());
+        DescribeJumps(As<TableScan>().distinct_columns);
         return Type("Seq Scan", As<TableScan>().backward ? "Seq Scan Backward" : "");
       case NodeKind::kIndexScan:
         return DescribeIndexScan(As<IndexScan>());
@@ -402,6 +424,10 @@ std::vector<std::string> ColumnTexts(const PlanNode& node, bool qualified) {
   Texts out = own_names ? Texts() : InputTexts(node, qualified);
   if (node.kind == NodeKind::kProject)
     return ExprTexts(static_cast<const Project&>(node).exprs, out);
+  if (const auto* join = dynamic_cast<const JoinNode*>(&node); join != nullptr && join->output) {
+    const Texts input = std::exchange(out, {});
+    for (const int slot : *join->output) out.push_back(input[static_cast<size_t>(slot)]);
+  }
   if (node.kind == NodeKind::kAggregate) {
     const auto& aggregate = static_cast<const Aggregate&>(node);
     const Texts input = std::move(out);

@@ -63,7 +63,7 @@ Rel PlanTargetRows(Planner& planner, const binder::BoundModify& modify) {
   std::vector<const binder::From*> items;
   items.reserve(modify.from.size());
   for (const auto& item : modify.from) items.push_back(item.get());
-  return planner.PlanFrom(items, &conjuncts, nullptr);
+  return planner.PlanFrom(items, &conjuncts);
 }
 
 std::unique_ptr<DmlNode> MakeInsert(Planner& planner, const binder::BoundModify& insert,

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "writer-node/planner/access_choice.h"
 #include "writer-node/planner/key_condition.h"
 #include "writer-node/planner/plan_family.h"
 
@@ -18,8 +19,8 @@ constexpr size_t kMergedMembersMax = 128;
 class PruneConditionFinder {
  public:
   PruneConditionFinder(Planner& planner, const binder::From& from,
-                       const binder::PartitionRouter& router)
-      : planner_(planner), from_(from), types_(router.map->key_types()) {
+                       const binder::PartitionRouter& router, bool lowers)
+      : planner_(planner), from_(from), lowers_(lowers), types_(router.map->key_types()) {
     for (const ExprPtr& key : router.keys) {
       sql::Rewrite(&keys_.emplace_back(sql::Clone(*key)), [&from](ExprPtr* e) {
         if ((*e)->kind != sql::ExprKind::kColumn) return;
@@ -80,7 +81,7 @@ class PruneConditionFinder {
     for (size_t i = 0; i < keyed.values.size(); ++i) {
       const ExprPtr given = ValueForKey(keyed, i, types_[key]);
       if (given == nullptr) return;
-      ExprPtr value = planner_.Lower(*given, {});
+      ExprPtr value = lowers_ ? planner_.Lower(*given, {}) : sql::Clone(*given);
       variable_ |= value->kind != sql::ExprKind::kConst;
       if (op == KeyOperator::kNotEqual) {
         any.parts.push_back({Kind::kAbove, key, false, sql::Clone(*value)});
@@ -96,10 +97,76 @@ class PruneConditionFinder {
 
   Planner& planner_;
   const binder::From& from_;
+  const bool lowers_;
   const std::vector<sql::Type>& types_;
   std::vector<ExprPtr> keys_;
   bool variable_ = false;
 };
+
+struct Pruned {
+  std::vector<size_t> members;
+  std::vector<PruneCondition> conditions;  // if an execution can prune more
+};
+
+Pruned Prune(Planner& planner, const binder::From& from, const std::vector<Conjunct*>& conjuncts,
+             bool lowers) {
+  const binder::Family& family = *from.family;
+  const bool prunes = from.table->is_partitioned() && planner.options_.enable.partition_pruning;
+  std::vector<PruneCondition> conditions(prunes ? family.members.size() : 0);
+  bool variable = false;
+  for (size_t i = 0; i < conditions.size(); ++i) {
+    if (family.members[i].router.map == nullptr) continue;
+    PruneConditionFinder finder(planner, from, family.members[i].router, lowers);
+    conditions[i] = finder.Find(conjuncts);
+    variable |= finder.has_variable_values();
+  }
+  auto members = PruneFamily(family, conditions, [](const sql::Expr& value) {
+    return value.kind == sql::ExprKind::kConst ? std::optional(value.value) : std::nullopt;
+  });
+  if (!members.ok()) throw PlanFailure{members.status()};
+  if (!variable) conditions.clear();
+  return {std::move(members).value(), std::move(conditions)};
+}
+
+// Returns the member as an item whose columns have the numbers of the named table's.
+binder::From ItemOfMember(Planner& planner, const binder::From& from, size_t position) {
+  planner.CheckCancel();
+  const binder::FamilyMember& member = from.family->members[position];
+  binder::From own;
+  own.table = member.table;
+  own.alias = member.table->name;
+  if (from.policy != nullptr) own.policy = sql::Clone(*from.policy);
+  for (const catalog::ColumnDescriptor& column : member.table->columns) {
+    own.columns.push_back({-1, column.name, column.type()});
+  }
+  for (size_t i = 0; i < member.positions.size(); ++i) {
+    if (member.positions[i] < 0) continue;
+    own.columns[static_cast<size_t>(member.positions[i])].id = from.columns[i].id;
+  }
+  for (binder::BoundColumn& column : own.columns) {
+    if (column.id < 0) column.id = planner.statement_->next_column_id++;
+  }
+  return own;
+}
+
+// Returns what so many members are asked for. Their rows are merged by plain columns only, and may
+// pass further conditions above their scans.
+std::optional<SortRequest> RequestOfMembers(const binder::From& from, const SortRequest* sort,
+                                            size_t members) {
+  if (sort == nullptr) return std::nullopt;
+  SortRequest request = *sort;
+  request.distinct_columns = 0;
+  if (members <= 1) return request;
+  if (!sort->limited() || members > kMergedMembersMax) return std::nullopt;
+  const auto foreign = std::ranges::find_if(request.columns, [&](const OrderedColumn& column) {
+    return std::ranges::count(from.columns, column.id, &binder::BoundColumn::id) == 0;
+  });
+  if (foreign != request.columns.end() && request.any_order) return std::nullopt;
+  request.columns.erase(foreign, request.columns.end());
+  request.any_order = false;
+  if (request.columns.empty() && !sort->columns.empty()) return std::nullopt;
+  return request;
+}
 
 class FamilyPlanner {
  public:
@@ -119,27 +186,35 @@ class FamilyPlanner {
       conjunct->used = true;
       if (!PushDown(conjunct)) above.push_back(conjunct);
     }
-    const std::vector<size_t> members = Prune();
-    const bool merges = members.size() == 1 ||
-                        (sort != nullptr && sort->limited && members.size() <= kMergedMembersMax);
-    bool sorted = sort != nullptr && merges;
+    auto [members, pruning] = Prune(planner_, from_, pushed_, true);
+    node_->pruning = std::move(pruning);
+    const std::optional<SortRequest> request = RequestOfMembers(from_, sort, members.size());
+    size_t sorted = request ? request->columns.size() : 0;
+    Rel rel;
     for (const size_t member : members) {
-      Rel scan = PlanMember(member, sorted ? sort : nullptr);
-      sorted = sorted && planner_.Satisfies(scan, *sort);
+      const bool asks = request && (sorted > 0 || request->columns.empty());
+      Rel scan = PlanMember(member, asks ? &*request : nullptr);
+      if (asks) sorted = std::min(sorted, SortedColumns(scan.order, scan.constant, *request));
       node_->rows += scan.node->rows;
       node_->cost += scan.node->cost;
+      node_->startup_cost += scan.node->startup_cost;
       node_->scans[member] = std::move(scan.node);
+      if (members.size() > 1) continue;
+      rel.order = std::move(scan.order);
+      rel.constant = std::move(scan.constant);
     }
     node_->rows = std::max(1.0, node_->rows);
 
-    Rel rel;
     for (const auto* columns : {&from_.columns, &from_.system_columns}) {
       for (const binder::BoundColumn& column : *columns) {
         rel.ids.push_back(column.id);
         node_->columns.push_back({column.name, column.type});
       }
     }
-    if (sorted) rel.order = sort->columns;
+    if (sorted > 0 && members.size() != 1) {
+      rel.order = request->columns;
+      rel.order.resize(sorted);
+    }
     for (const OrderedColumn& column : rel.order) {
       if (members.size() < 2) break;
       const auto slot = std::ranges::find(rel.ids, column.id) - rel.ids.begin();
@@ -179,48 +254,16 @@ class FamilyPlanner {
     return true;
   }
 
-  std::vector<size_t> Prune() {
-    const binder::Family& family = *from_.family;
-    std::vector<PruneCondition> conditions(from_.table->is_partitioned() ? family.members.size()
-                                                                         : 0);
-    bool variable = false;
-    for (size_t i = 0; i < conditions.size(); ++i) {
-      if (family.members[i].router.map == nullptr) continue;
-      PruneConditionFinder finder(planner_, from_, family.members[i].router);
-      conditions[i] = finder.Find(pushed_);
-      variable |= finder.has_variable_values();
-    }
-    auto members = PruneFamily(family, conditions, [](const sql::Expr& value) {
-      return value.kind == sql::ExprKind::kConst ? std::optional(value.value) : std::nullopt;
-    });
-    if (!members.ok()) throw PlanFailure{members.status()};
-    if (variable) node_->pruning = std::move(conditions);
-    return std::move(members).value();
-  }
-
   Rel PlanMember(size_t position, const SortRequest* sort) {
-    planner_.CheckCancel();
-    const binder::FamilyMember& member = from_.family->members[position];
-    binder::From own;
-    own.table = member.table;
-    own.alias = member.table->name;
-    if (from_.policy != nullptr) own.policy = sql::Clone(*from_.policy);
-    for (const catalog::ColumnDescriptor& column : member.table->columns) {
-      own.columns.push_back({-1, column.name, column.type()});
-    }
-    for (size_t i = 0; i < member.positions.size(); ++i) {
-      if (member.positions[i] < 0) continue;
-      own.columns[static_cast<size_t>(member.positions[i])].id = from_.columns[i].id;
-    }
-    for (binder::BoundColumn& column : own.columns) {
-      if (column.id < 0) column.id = planner_.statement_->next_column_id++;
+    const binder::From own = ItemOfMember(planner_, from_, position);
+    for (const binder::BoundColumn& column : own.columns) {
       if (node_->keeps_rows) planner_.used_.insert(column.id);
     }
     std::vector<catalog::TablePtr> accessed = std::exchange(planner_.plan_->accessed, {});
     Rel scan = planner_.PlanTable(own, pushed_, sort);
     // What else the scan reads, by the sub-selects of a policy, stays on the list.
     for (const catalog::TablePtr& table : std::exchange(planner_.plan_->accessed, accessed)) {
-      if (table != member.table) planner_.NoteAccess(table);
+      if (table != own.table) planner_.NoteAccess(table);
     }
     return scan;
   }
@@ -233,6 +276,36 @@ class FamilyPlanner {
 };
 
 }  // namespace
+
+// A few members, evenly spaced, stand for the others.
+Estimate EstimateFamily(Planner& planner, const binder::From& from,
+                        const std::vector<Conjunct*>& conjuncts, const SortRequest* sort) {
+  constexpr size_t kEstimatedMembersMax = 16;
+  const auto [members, pruning] = Prune(planner, from, conjuncts, false);
+  const std::optional<SortRequest> request = RequestOfMembers(from, sort, members.size());
+  const size_t count = std::min(members.size(), kEstimatedMembersMax);
+  Estimate sum{0, 0, 0, request ? request->columns.size() : 0, count == 0 ? 1.0 : 0.0};
+  for (size_t i = 0; i < count; ++i) {
+    const binder::From own = ItemOfMember(planner, from, members[i * members.size() / count]);
+    const Estimate each =
+        ChooseAccess(planner, own, conjuncts, request ? &*request : nullptr).estimate;
+    const double weight = static_cast<double>(members.size()) / static_cast<double>(count);
+    sum = {sum.rows + each.rows * weight, sum.cost + (each.cost + each.rows) * weight,
+           sum.startup + each.startup * weight, std::min(sum.sorted, each.sorted),
+           std::max(sum.run_share, each.run_share)};
+  }
+  // An execution is expected to prune all but one, unless the values only bound the key.
+  const auto equates = [](const PruneCondition& part) {
+    return part.kind == PruneCondition::Kind::kEqual && part.value->kind != sql::ExprKind::kConst;
+  };
+  if (count > 0 && !pruning.empty() && std::ranges::any_of(pruning[0].parts, equates)) {
+    for (double* figure : {&sum.rows, &sum.cost, &sum.startup}) {
+      *figure /= static_cast<double>(members.size());
+    }
+  }
+  sum.rows = std::max(1.0, sum.rows);
+  return sum;
+}
 
 Rel PlanFamily(Planner& planner, const binder::From& from, const std::vector<Conjunct*>& conjuncts,
                const SortRequest* sort) {

@@ -3,8 +3,9 @@
 #include <numeric>
 #include <utility>
 
-#include "writer-node/planner/select.h"
-#include "writer-node/planner/selectivity.h"
+#include "writer-node/planner/column_estimates.h"
+#include "writer-node/planner/costs.h"
+#include "writer-node/planner/requests.h"
 
 namespace borealis::planner {
 namespace {
@@ -45,11 +46,65 @@ void AddGroupingSets(const binder::Query& query, Aggregate* node) {
   }
 }
 
+// Sorts the input of an aggregation that is not to use a hash table, if it can.
+void SortGroups(Planner& planner, const binder::Query& query, const SortRequest& request,
+                Rel* input) {
+  std::vector<const sql::Expr*> exprs;
+  for (const OrderedColumn& column : request.columns) {
+    const auto key = std::ranges::find_if(query.group_by, [&](const binder::GroupKey& each) {
+      return OrderIdOf(planner, *each.expr) == column.id;
+    });
+    if (column.id == -1 || !sql::IsOrdered(key->expr->type)) return;
+    exprs.push_back(key->expr.get());
+  }
+  std::vector<SortKey> keys;
+  for (const int slot : SlotsFor(planner, exprs, input)) {
+    const OrderedColumn& column = request.columns[keys.size()];
+    keys.push_back({slot, column.descending, column.nulls_first});
+  }
+  AddSort(planner, std::move(keys), request, input);
+}
+
+// Returns whether the groups are to be made one after the other. If they are few and all needed, a
+// hash table costs nothing, and members can aggregate for it.
+bool StreamsGroups(Planner& planner, const binder::Query& query, const SortRequest* request,
+                   double groups, Rel* input) {
+  constexpr double kStreamedGroupsMin = 1000;
+  if (request == nullptr) return false;
+  SortRequest adjacent = *request;
+  adjacent.any_order = true;
+  if (!planner.options_.enable.hashagg) {
+    if (!Planner::Satisfies(*input, adjacent)) SortGroups(planner, query, *request, input);
+  } else if (groups < kStreamedGroupsMin && WantedShare(*request, groups) == 1) {
+    return false;
+  }
+  return !input->order.empty() && Planner::Satisfies(*input, adjacent) &&
+         std::ranges::all_of(query.group_by, [](const binder::GroupKey& key) {
+           return key.dependent || sql::IsOrdered(key.expr->type);
+         });
+}
+
+// Gives the groups the order of their rows, in terms of their keys.
+void KeepGroupOrder(Planner& planner, const binder::Query& query, const Rel& input, Rel* groups) {
+  std::map<int, int> key_of;
+  for (const binder::GroupKey& key : query.group_by) {
+    const int id = OrderIdOf(planner, *key.expr);
+    key_of.try_emplace(id, key.id);
+    if (input.constant.contains(id)) groups->constant.insert(key.id);
+  }
+  for (OrderedColumn column : input.order) {
+    if (input.constant.contains(column.id)) continue;
+    if (column.id == -1 || !key_of.contains(column.id)) return;
+    column.id = key_of[column.id];
+    groups->order.push_back(column);
+  }
+}
+
 bool SameSortKey(const SortKey& a, const SortKey& b) {
   return a.slot == b.slot && a.descending == b.descending && a.nulls_first == b.nulls_first;
 }
 
-// `sorted` is the order that the rows are in, before and after.
+// `sorted` is the order of the last window.
 void AddWindow(Planner& planner, const binder::Window& window, std::vector<SortKey>* sorted,
                Rel* rel) {
   std::vector<const sql::Expr*> exprs;
@@ -69,7 +124,7 @@ void AddWindow(Planner& planner, const binder::Window& window, std::vector<SortK
   if (keys.size() > sorted->size() ||
       !std::equal(keys.begin(), keys.end(), sorted->begin(), SameSortKey)) {
     *sorted = keys;
-    AddSort(std::move(keys), rel);
+    AddSort(planner, std::move(keys), WindowRequest(planner, window), rel);
   }
   node->frame = binder::CloneFrame(window.frame);
   node->frame.start.offset = LowerOptional(planner, window.frame.start.offset, {});
@@ -87,9 +142,13 @@ void AddWindow(Planner& planner, const binder::Window& window, std::vector<SortK
 
 }  // namespace
 
-Rel PlanAggregate(Planner& planner, const binder::Query& query, Rel input) {
+Rel PlanAggregate(Planner& planner, const binder::Query& query, const SortRequest* request,
+                  Rel input) {
   auto node = std::make_unique<Aggregate>();
   Rel out;
+  node->rows = GroupCount(planner, query, input.node->rows);
+  node->sorted = StreamsGroups(planner, query, request, node->rows, &input);
+  if (node->sorted) KeepGroupOrder(planner, query, input, &out);
   for (const binder::GroupKey& key : query.group_by) {
     node->keys.push_back(planner.Lower(*key.expr, input.ids));
     node->columns.push_back({"", key.expr->type});
@@ -108,8 +167,8 @@ Rel PlanAggregate(Planner& planner, const binder::Query& query, Rel input) {
     out.ids.push_back(call.id);
   }
   node->plain = query.group_by.empty();
-  node->rows = GroupCount(planner, query, input.node->rows);
-  node->cost = input.node->cost + input.node->rows;
+  node->cost = input.node->cost + input.node->rows * kAggregatedRowCost;
+  node->startup_cost = node->sorted ? input.node->startup_cost : node->cost;
   node->child = std::move(input.node);
   out.node = std::move(node);
   if (query.having == nullptr) return out;
@@ -119,16 +178,9 @@ Rel PlanAggregate(Planner& planner, const binder::Query& query, Rel input) {
 }
 
 Rel PlanWindows(Planner& planner, const binder::Query& query, Rel input) {
-  // The longest sort first: it also serves the windows whose keys are a prefix of its own.
-  std::vector<const binder::Window*> windows;
-  windows.reserve(query.windows.size());
-  for (const binder::Window& window : query.windows) windows.push_back(&window);
-  std::stable_sort(windows.begin(), windows.end(), [](const auto* a, const auto* b) {
-    return a->partition_by.size() + a->order_by.size() >
-           b->partition_by.size() + b->order_by.size();
-  });
   std::vector<SortKey> sorted;
-  for (const binder::Window* window : windows) AddWindow(planner, *window, &sorted, &input);
+  for (const binder::Window* window : WindowsInOrder(query))
+    AddWindow(planner, *window, &sorted, &input);
   return input;
 }
 

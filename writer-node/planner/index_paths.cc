@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "common/sql/key.h"
 #include "writer-node/binder/bind_rules.h"
 #include "writer-node/binder/implication.h"
+#include "writer-node/catalog/index_entries.h"
 #include "writer-node/planner/selectivity.h"
 
 namespace borealis::planner {
@@ -14,8 +16,7 @@ using Conditions = std::vector<const sql::Expr*>;
 
 constexpr size_t kAlternativesMax = 1000;
 constexpr int kOrsTriedMax = 4;
-// A row behind an entry of a secondary index costs this much more than one of the primary index.
-constexpr double kSecondaryRowCost = 2;
+constexpr double kArrayRanges = 10;
 
 // Returns conjunctions of which one holds whenever the condition does. A row comparison arrives
 // here as nested ORs, and becomes adjacent ranges.
@@ -100,6 +101,9 @@ class KeyColumnConditions {
     if (match->range.lower || match->range.upper) return nullptr;
     const KeyCondition* like = Find(KeyOperator::kLike, &values);
     if (like == nullptr || sql::HasSubplans(*values[0]) || StartsWithWildcard(*values[0])) {
+      const KeyCondition* present = Find(KeyOperator::kIsNotNull, &values);
+      match->range.not_null = present != nullptr;
+      if (present != nullptr) match->exact.push_back(present->condition);
       return nullptr;
     }
     match->range.like_pattern = std::move(values[0]);
@@ -139,10 +143,41 @@ bool CallsRoutine(const catalog::IndexExpressions& expressions) {
   return found;
 }
 
+// Whether a key gives the value back. It loses the padding of char(n), the scale of a numeric, and
+// the sign of a float's zero.
+bool KeyKeepsValue(const sql::Type& type) {
+  const sql::TypeOid oid = sql::BaseType(type).oid;
+  return sql::IsKeyDecodable(type) && oid != sql::oid::kBpchar && oid != sql::oid::kNumeric &&
+         oid != sql::oid::kFloat4 && oid != sql::oid::kFloat8;
+}
+
 }  // namespace
 
-std::optional<IndexPathFinder::BoundIndex> IndexPathFinder::BindIndex(
-    const catalog::IndexDescriptor& index) const {
+bool IndexPathFinder::EntriesSuffice(const catalog::IndexDescriptor& index) const {
+  const catalog::TableDescriptor& table = *from_.table;
+  std::vector<bool> held(from_.columns.size());
+  for (const auto* parts : {&index.columns, &table.primary.columns}) {
+    for (const catalog::IndexColumn& part : *parts) {
+      if (!part.expression_sql.empty()) continue;
+      const auto position = static_cast<size_t>(table.ColumnPosition(part.column));
+      if (planner_.NeedsColumn(from_, position) && !KeyKeepsValue(table.KeyType(part)))
+        return false;
+      held[position] = true;
+    }
+  }
+  for (size_t i = 0; i < held.size(); ++i) {
+    if (!held[i] && planner_.NeedsColumn(from_, i)) return false;
+  }
+  return true;
+}
+
+const BoundIndex* IndexPathFinder::FindIndex(const catalog::IndexDescriptor& index) const {
+  const auto [entry, added] = planner_.indexes_.try_emplace({&index, from_.columns[0].id});
+  if (added) entry->second = BindIndex(index);
+  return entry->second ? &*entry->second : nullptr;
+}
+
+std::optional<BoundIndex> IndexPathFinder::BindIndex(const catalog::IndexDescriptor& index) const {
   if (index.state != catalog::IndexState::kPublic) return std::nullopt;
   const catalog::TableDescriptor& table = *from_.table;
   catalog::IndexExpressions expressions;
@@ -196,14 +231,17 @@ void IndexPathFinder::AddConditions(const Conditions& conditions, bool subselect
 }
 
 std::optional<IndexMatch> IndexPathFinder::Match(const BoundIndex& index,
-                                                 const Conjunction& conditions) const {
+                                                 const Conjunction& conditions,
+                                                 size_t skipped_columns) const {
   if (!Covers(index, conditions.all)) return std::nullopt;
   const catalog::IndexDescriptor& descriptor = *index.descriptor;
   IndexMatch match;
   match.index = &descriptor;
+  match.keys = &index.keys;
+  match.skipped_columns = skipped_columns;
   match.range.index = descriptor.id;
   const sql::Expr* like = nullptr;
-  for (size_t i = 0; i < index.keys.size(); ++i) {
+  for (size_t i = skipped_columns; i < index.keys.size(); ++i) {
     const KeyColumnConditions column(*index.keys[i], from_.table->KeyType(descriptor.columns[i]),
                                      conditions.keyed);
     if (column.AddEquality(&match)) continue;
@@ -223,18 +261,38 @@ std::optional<IndexMatch> IndexPathFinder::Match(const BoundIndex& index,
 void IndexPathFinder::Estimate(const BoundIndex& index, Conditions used, IndexMatch* match) const {
   if (index.predicate != nullptr) used.push_back(index.predicate.get());
   match->restricts = !used.empty();
-  const double row_cost = index.descriptor->id == from_.table->primary.id ? 1 : kSecondaryRowCost;
-  if (match->point && match->range.any_position < 0) {
-    // Cheaper than anything else, as it needs no range to be certified.
-    match->rows = 1;
-    match->cost = row_cost / 4;
+  const IndexRange& range = match->range;
+  const bool primary = index.descriptor->id == from_.table->primary.id;
+  // A point get always reads the row.
+  match->index_only = !primary && !match->point && planner_.options_.enable.indexonlyscan &&
+                      EntriesSuffice(*index.descriptor);
+  const double values = range.any_position < 0 ? 1
+                        : range.any_is_array   ? ArrayLength(*range.any[0]).value_or(kArrayRanges)
+                                               : static_cast<double>(range.any.size());
+  if (match->point) {
+    match->rows = std::clamp(values, 1.0, rows_);
+    match->cost = std::max(1.0, values) * costs_.fetch * (primary ? 1 : 2);
     return;
   }
-  match->rows = std::max(1.0, rows_ * Selectivity(planner_, from_, used));
-  if (match->point && !match->range.any_is_array) {
-    match->rows = std::min(match->rows, static_cast<double>(match->range.any.size()));
-  }
-  match->cost = match->rows * row_cost * (match->point ? 0.5 : 1);
+  const double share = Selectivity(planner_, from_, used);
+  match->rows = std::max(1.0, rows_ * share);
+  const double each = primary ? costs_.row : costs_.entry + (match->index_only ? 0 : costs_.fetch);
+  // Ranges that lie close together are read in one pass over the index.
+  const double seeks = std::min(values * costs_.range, costs_.range + rows_ * costs_.entry);
+  const bool nearly_all = used.empty() || (range.not_null && used.size() == 1 && share > 0.5);
+  match->cost = seeks + match->rows * each * (nearly_all ? costs_.growth : 1);
+}
+
+// A skip scan searches the index once under each value of its first column.
+void IndexPathFinder::AddSkipScan(const BoundIndex& index, const Conjunction& conditions,
+                                  std::vector<IndexPath>* paths) const {
+  if (index.keys.size() < 2 || index.keys[0]->kind != ExprKind::kColumn || !costs_.analyzed) return;
+  std::optional<IndexMatch> match = Match(index, conditions, 1);
+  if (!match || match->exact.size() <= (match->range.not_null ? 1 : 0)) return;
+  const int first = from_.table->ColumnPosition(index.descriptor->columns[0].column);
+  const auto values = static_cast<double>(match->range.any.size());
+  match->cost += DistinctValues(planner_, from_, first) * (2 + values) * costs_.range;
+  paths->emplace_back().push_back(std::move(*match));
 }
 
 // One path for each index that serves all alternatives, which keeps its order, and one with the
@@ -251,10 +309,10 @@ void IndexPathFinder::AddOrPaths(const sql::Expr& any_of, const Conjunction& oth
     const BoundIndex* best = nullptr;
     double best_cost = 0;
     for (size_t i = 0; i < indexes_.size(); ++i) {
-      std::optional<IndexMatch> match = Match(indexes_[i], conditions);
+      std::optional<IndexMatch> match = Match(*indexes_[i], conditions);
       if (!match || !match->restricts) continue;
       if (best == nullptr || match->cost < best_cost) {
-        best = &indexes_[i];
+        best = indexes_[i];
         best_cost = match->cost;
       }
       by_index[i].push_back(std::move(*match));
@@ -269,21 +327,32 @@ void IndexPathFinder::AddOrPaths(const sql::Expr& any_of, const Conjunction& oth
 }
 
 std::vector<IndexPath> IndexPathFinder::FindAll(const Conditions& conditions) {
-  indexes_.clear();
-  indexes_.push_back(*BindIndex(from_.table->primary));
-  for (const catalog::IndexDescriptor& index : from_.table->secondary) {
-    if (!catalog::HasEntries(index) || (conditions.empty() && !index.predicate_sql.empty()))
-      continue;
-    if (auto bound = BindIndex(index)) indexes_.push_back(std::move(*bound));
-  }
   Conjunction all;
   AddConditions(conditions, true, &all);
-  std::vector<IndexPath> paths;
-  // The whole table, for the case that a range of the primary index is of no use.
-  paths.emplace_back().push_back(*Match(indexes_[0], {}));
-  for (const BoundIndex& index : indexes_) {
-    if (auto match = Match(index, all)) paths.emplace_back().push_back(std::move(*match));
+  std::vector<IndexPath> paths(1);
+  indexes_.clear();
+  const catalog::TableDescriptor& table = *from_.table;
+  for (size_t i = 0; i <= table.secondary.size(); ++i) {
+    const catalog::IndexDescriptor& index = i == 0 ? table.primary : table.secondary[i - 1];
+    if (!catalog::HasEntries(index) || (conditions.empty() && !index.predicate_sql.empty()))
+      continue;
+    const BoundIndex* bound = FindIndex(index);
+    if (bound == nullptr) continue;
+    indexes_.push_back(bound);
+    std::optional<IndexMatch> match = Match(*bound, all);
+    if (!match) continue;
+    // Nothing is better than one key, which needs no range to be certified either.
+    const bool one = match->point && match->range.any_position < 0;
+    const bool skips = match->fixed.empty() && !conditions.empty();
+    if (one && planner_.options_.enable.indexscan) {
+      paths.resize(1);
+      paths[0].push_back(std::move(*match));
+      return paths;
+    }
+    paths.emplace_back().push_back(std::move(*match));
+    if (skips) AddSkipScan(*bound, all, &paths);
   }
+  paths[0].push_back(*Match(*indexes_[0], {}));
   int tried = 0;
   for (const sql::Expr* condition : conditions) {
     if (condition->kind != ExprKind::kOr || ++tried > kOrsTriedMax) continue;
@@ -294,13 +363,14 @@ std::vector<IndexPath> IndexPathFinder::FindAll(const Conditions& conditions) {
   return paths;
 }
 
-IndexMatch IndexPathFinder::MatchEqualities(const catalog::IndexDescriptor& index,
-                                            const Conditions& conditions) {
+std::optional<IndexMatch> IndexPathFinder::MatchEqualities(const catalog::IndexDescriptor& index,
+                                                           const Conditions& conditions) {
   Conjunction equalities;
   AddConditions(conditions, false, &equalities);
   std::erase_if(equalities.keyed,
                 [](const KeyCondition& each) { return each.op != KeyOperator::kEqual; });
-  return *Match(*BindIndex(index), equalities);
+  const BoundIndex* bound = FindIndex(index);
+  return bound != nullptr ? Match(*bound, equalities) : std::nullopt;
 }
 
 }  // namespace borealis::planner

@@ -16,8 +16,8 @@ std::string_view MirroredSearchOperator(std::string_view op) {
 
 }  // namespace
 
-std::optional<IndexSearch> IndexPathFinder::SearchCall(const std::vector<BoundIndex>& indexes,
-                                                       const sql::Expr& call) const {
+std::optional<IndexSearch> IndexPathFinder::SearchCall(
+    const std::vector<const BoundIndex*>& indexes, const sql::Expr& call) const {
   if (call.kind != sql::ExprKind::kCall || call.args.size() != 2 || sql::HasSubplans(call) ||
       !sql::IsBytewise(call.input_collation.get())) {
     return std::nullopt;
@@ -29,7 +29,8 @@ std::optional<IndexSearch> IndexPathFinder::SearchCall(const std::vector<BoundIn
     if (op.empty() || ReadsTable(planner_, from_, argument)) continue;
     ExprPtr key = sql::Clone(WithoutRelabel(*call.args[side]));
     sql::FoldConstants(&key);
-    for (const BoundIndex& index : indexes) {
+    for (const BoundIndex* bound : indexes) {
+      const BoundIndex& index = *bound;
       for (size_t i = 0; i < index.keys.size(); ++i) {
         const sql::TermSource source =
             catalog::TermSourceOf(*from_.table, index.descriptor->columns[i]);
@@ -37,14 +38,14 @@ std::optional<IndexSearch> IndexPathFinder::SearchCall(const std::vector<BoundIn
             !sql::IsSearchable(source, op, argument.type)) {
           continue;
         }
-        return IndexSearch{index.descriptor->id, i, op, planner_.Lower(argument, {})};
+        return IndexSearch{index.descriptor->id, i, op, sql::Clone(argument)};
       }
     }
   }
   return std::nullopt;
 }
 
-std::optional<IndexSearch> IndexPathFinder::Search(const std::vector<BoundIndex>& indexes,
+std::optional<IndexSearch> IndexPathFinder::Search(const std::vector<const BoundIndex*>& indexes,
                                                    const std::vector<const sql::Expr*>& conditions,
                                                    bool any_of) const {
   IndexSearch search{.any_of = any_of};
@@ -66,11 +67,11 @@ std::optional<IndexSearch> IndexPathFinder::Search(const std::vector<BoundIndex>
 
 std::optional<IndexSearch> IndexPathFinder::FindSearch(
     const std::vector<const sql::Expr*>& conditions) const {
-  std::vector<BoundIndex> indexes;
+  std::vector<const BoundIndex*> indexes;
   for (const catalog::IndexDescriptor& index : from_.table->secondary) {
     if (conditions.empty() || !catalog::IsInverted(index)) continue;
-    std::optional<BoundIndex> bound = BindIndex(index);
-    if (bound && Covers(*bound, conditions)) indexes.push_back(std::move(*bound));
+    const BoundIndex* bound = FindIndex(index);
+    if (bound != nullptr && Covers(*bound, conditions)) indexes.push_back(bound);
   }
   if (indexes.empty()) return std::nullopt;
   return Search(indexes, conditions, false);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/planner/or_conditions.h"
+
 namespace borealis::planner {
 namespace {
 
@@ -54,6 +56,7 @@ class GraphBuilder {
   JoinGraph Build(const Product& product) {
     where_ = product.conditions;
     for (const binder::From* item : product.items) AddItem(*item);
+    FactorOrs(planner_, &where_);
     // A semi join may append conditions.
     for (size_t i = 0; i < where_.size(); ++i) {
       if (AddSemiJoin(*where_[i])) where_[i] = nullptr;
@@ -61,13 +64,14 @@ class GraphBuilder {
     std::erase(where_, nullptr);
     for (size_t i = 0; i < graph_.leaves.size(); ++i) Connect(&graph_.leaves[i], on_[i]);
     for (const sql::Expr* condition : where_) {
-      Conjunct* conjunct = MakeConjunct(*condition);
+      Conjunct* conjunct = graph_.AddConjunct(statement_, *condition);
       const auto owner = std::ranges::find_if(graph_.leaves, [&](const JoinLeaf& leaf) {
         return leaf.kind == JoinKind::kInner && conjunct->movable && !conjunct->ids.empty() &&
                IsSubset(conjunct->ids, leaf.ids);
       });
       (owner != graph_.leaves.end() ? owner->own : graph_.conditions).push_back(conjunct);
     }
+    ImproveJoinGraph(planner_, product.wanted, &graph_);
     return std::move(graph_);
   }
 
@@ -81,6 +85,7 @@ class GraphBuilder {
     leaf.items = std::move(product.items);
     for (const binder::From* item : leaf.items) binder::DefinedColumns(*item, &leaf.ids);
     graph_.ids.insert(leaf.ids.begin(), leaf.ids.end());
+    FactorOrs(planner_, &product.conditions);
     on_.push_back(std::move(product.conditions));
   }
 
@@ -201,19 +206,6 @@ class GraphBuilder {
     return true;
   }
 
-  Conjunct* MakeConjunct(const sql::Expr& expr) {
-    Conjunct& conjunct = graph_.storage.emplace_back();
-    conjunct.expr = &expr;
-    conjunct.movable = !sql::IsVolatile(expr);
-    if (sql::HasSubplans(expr)) {
-      for (const auto& c : binder::OuterColumns(statement_, expr)) conjunct.ids.insert(c.first);
-    } else {
-      binder::CollectColumns(statement_, expr, &conjunct.ids);
-    }
-    std::erase_if(conjunct.ids, [this](int id) { return graph_.ids.count(id) == 0; });
-    return &conjunct;
-  }
-
   void Connect(JoinLeaf* leaf, const std::vector<const sql::Expr*>& on) {
     const auto need = [&](int id) {
       if (graph_.ids.count(id) > 0 && leaf->ids.count(id) == 0) leaf->needs.insert(id);
@@ -224,7 +216,7 @@ class GraphBuilder {
     }
     leaf->lateral = !leaf->needs.empty();
     for (const sql::Expr* condition : on) {
-      Conjunct* conjunct = MakeConjunct(*condition);
+      Conjunct* conjunct = graph_.AddConjunct(statement_, *condition);
       const bool own = conjunct->movable && IsSubset(conjunct->ids, leaf->ids);
       (own ? leaf->own : leaf->on).push_back(conjunct);
       for (int id : conjunct->ids) need(id);
@@ -281,6 +273,19 @@ Product JoinLeaf::With(const std::vector<Conjunct*>& more) const {
   for (const Conjunct* conjunct : own) product.conditions.push_back(conjunct->expr);
   for (const Conjunct* conjunct : more) product.conditions.push_back(conjunct->expr);
   return product;
+}
+
+Conjunct* JoinGraph::AddConjunct(const binder::Statement& statement, const sql::Expr& expr) {
+  Conjunct& conjunct = storage.emplace_back();
+  conjunct.expr = &expr;
+  conjunct.movable = !sql::IsVolatile(expr);
+  if (sql::HasSubplans(expr)) {
+    for (const auto& c : binder::OuterColumns(statement, expr)) conjunct.ids.insert(c.first);
+  } else {
+    binder::CollectColumns(statement, expr, &conjunct.ids);
+  }
+  std::erase_if(conjunct.ids, [this](int id) { return ids.count(id) == 0; });
+  return &conjunct;
 }
 
 JoinGraph MakeJoinGraph(Planner& planner, const Product& product) {

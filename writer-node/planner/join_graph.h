@@ -1,5 +1,4 @@
-// FROM and WHERE as a set of leaves and conditions, and the choice of an order to join them in.
-// Private to this module.
+// FROM and WHERE as a set of leaves and conditions. Private to this module.
 //
 // Inner joins dissolve into leaves and conditions. The nullable side of a LEFT or RIGHT JOIN is one
 // leaf that keeps its own ON, and so is the sub-select of EXISTS, NOT EXISTS or IN. Such a leaf may
@@ -9,10 +8,12 @@
 #pragma once
 
 #include <list>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
 
+#include "writer-node/planner/equal_columns.h"
 #include "writer-node/planner/select.h"
 
 namespace borealis::planner {
@@ -22,6 +23,8 @@ namespace borealis::planner {
 struct Product {
   std::vector<const binder::From*> items;
   std::vector<const sql::Expr*> conditions;
+  // The columns that are read from the result. Null: all, and no join may be left out.
+  const std::set<int>* wanted = nullptr;
 
   void Add(const binder::From& from);
   void AddCondition(const sql::Expr& condition);  // splits it at AND
@@ -49,10 +52,24 @@ struct JoinGraph {
   std::list<Conjunct> storage;  // their `ids` are columns of this graph only
   std::vector<JoinLeaf> leaves;
   std::vector<Conjunct*> conditions;  // those that belong to no leaf
+  // Columns of inner leaves that have to be equal. The classes replace `equalities`.
+  std::vector<EqualClass> classes;
+  std::vector<Conjunct*> equalities;
+  // The share of the rows that pass the leaves' conditions that were derived from this one. 0 if
+  // those imply it.
+  std::map<const Conjunct*, double> implied_shares;
   std::set<int> ids;
+
+  // Borrows `expr`, and puts the result into no list.
+  Conjunct* AddConjunct(const binder::Statement& statement, const sql::Expr& expr);
 };
 
 JoinGraph MakeJoinGraph(Planner& planner, const Product& product);
+// The last step of that (graph_rewrites.cc).
+void ImproveJoinGraph(Planner& planner, const std::set<int>* wanted, JoinGraph* graph);
+
+// Plans the joins of a product (join_builder.cc). `sort` may be null.
+Rel PlanProduct(Planner& planner, const Product& product, const SortRequest* sort);
 
 bool IsSubset(const std::set<int>& part, const std::set<int>& whole);
 bool Overlap(const std::set<int>& a, const std::set<int>& b);
@@ -66,33 +83,5 @@ struct HashKey {
 // With `ignore_outer`, `inner` may read columns of outer queries as well.
 std::optional<HashKey> HashKeyOf(const Planner& planner, const Conjunct& conjunct,
                                  const std::set<int>& ids, bool ignore_outer = true);
-
-// ---- join_order.cc
-struct Estimate {
-  double rows = 1;
-  double cost = 0;
-};
-
-enum class JoinMethod : uint8_t {
-  kScan,       // reads the leaf once: a hash join, or a loop over its kept rows
-  kLookup,     // LookupJoin
-  kParameter,  // runs the leaf again for each left row
-};
-
-struct JoinStep {
-  size_t leaf = 0;
-  JoinMethod method = JoinMethod::kScan;
-  std::vector<Conjunct*> on;
-  Estimate total;  // of everything joined so far
-};
-
-// Returns all leaves in the cheapest order that it finds.
-std::vector<JoinStep> ChooseJoinOrder(Planner& planner, const JoinGraph& graph,
-                                      const SortRequest* sort);
-Estimate EstimateTable(Planner& planner, const binder::From& from,
-                       const std::vector<Conjunct*>& conjuncts);
-// Returns the best index whose first columns `on` equates with other leaves.
-std::optional<AccessPath> LookupPath(Planner& planner, const JoinLeaf& leaf,
-                                     const std::vector<Conjunct*>& on);
 
 }  // namespace borealis::planner

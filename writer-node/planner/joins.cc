@@ -1,35 +1,16 @@
-// Builds the joins of FROM in the chosen order.
+// Builds single join nodes, and filters.
 #include <algorithm>
 #include <tuple>
 #include <utility>
 
-#include "writer-node/planner/join_graph.h"
+#include "writer-node/planner/costs.h"
+#include "writer-node/planner/join_nodes.h"
 
 namespace borealis::planner {
 namespace {
 
-// An outer join changes sides only for a clear gain, because it then loses its order.
-constexpr double kOuterSwapFactor = 4;
-
-Rel PlanProduct(Planner& planner, const Product& product, const SortRequest* sort);
-
-size_t ParamMark(const Planner& planner) {
-  return planner.contexts_.empty() ? 0 : planner.contexts_.back()->uses.size();
-}
-
-// Returns the internal parameters that what was planned since `mark` reads.
-std::vector<int> ParamsSince(const Planner& planner, size_t mark) {
-  if (planner.contexts_.empty()) return {};
-  const std::vector<int>& uses = planner.contexts_.back()->uses;
-  const std::set<int> unique(uses.begin() + static_cast<ptrdiff_t>(mark), uses.end());
-  return {unique.begin(), unique.end()};
-}
-
-// One input of a join.
-struct JoinInput {
-  Rel rel;
-  std::vector<int> params;
-};
+// Fewer look-ups than these never pay for a scan, whatever the statistics say of the table's size.
+constexpr double kLookupsBeforeHashMin = 1000;
 
 std::vector<int> BothIds(std::vector<int> left, const std::vector<int>& right) {
   left.insert(left.end(), right.begin(), right.end());
@@ -54,6 +35,7 @@ Rel FinishJoin(Planner& planner, std::unique_ptr<JoinNode> join, JoinKind kind, 
   }
   join->rows = left.node->rows;
   join->cost = left.node->cost;
+  join->startup_cost = left.node->startup_cost;
   join->left = std::move(left.node);
   left.node = std::move(join);
   return left;
@@ -69,15 +51,30 @@ Rel LoopJoin(Planner& planner, JoinKind kind, Rel left, Rel right,
 }
 
 // The right side is kept in memory, and for as long as its parameters stay the same.
-bool ShouldSwap(JoinKind kind, const JoinInput& left, const JoinInput& right) {
+bool ShouldSwap(JoinKind kind, const JoinInput& left, const JoinInput& right, HashedSide side) {
+  if (side == HashedSide::kRightKeepingOrder) return false;
   if (kind != JoinKind::kInner && kind != JoinKind::kLeft) return false;
   if (left.params.empty() != right.params.empty()) return left.params.empty();
-  const double factor = kind == JoinKind::kLeft ? kOuterSwapFactor : 1;
-  return right.rel.node->rows > left.rel.node->rows * factor;
+  return side == HashedSide::kLeft;
+}
+
+}  // namespace
+
+size_t ParamMark(const Planner& planner) {
+  return planner.contexts_.empty() ? 0 : planner.contexts_.back()->uses.size();
+}
+
+// Returns the internal parameters that what was planned since `mark` reads.
+std::vector<int> ParamsSince(const Planner& planner, size_t mark) {
+  if (planner.contexts_.empty()) return {};
+  const std::vector<int>& uses = planner.contexts_.back()->uses;
+  const std::set<int> unique(uses.begin() + static_cast<ptrdiff_t>(mark), uses.end());
+  return {unique.begin(), unique.end()};
 }
 
 Rel HashOrLoop(Planner& planner, JoinKind kind, JoinInput left, JoinInput right,
-               const std::vector<Conjunct*>& on, bool keep_order) {
+               const std::vector<Conjunct*>& on, HashedSide side) {
+  const bool keep_order = side == HashedSide::kRightKeepingOrder;
   const std::set<int> right_ids(right.rel.ids.begin(), right.rel.ids.end());
   auto join = std::make_unique<HashJoin>();
   std::vector<Conjunct*> rest;
@@ -97,7 +94,7 @@ Rel HashOrLoop(Planner& planner, JoinKind kind, JoinInput left, JoinInput right,
     }
   }
   const bool loop = join->key_types.empty() && kind != JoinKind::kFull;
-  if (!keep_order && (!loop || kind == JoinKind::kInner) && ShouldSwap(kind, left, right)) {
+  if ((!loop || kind == JoinKind::kInner) && ShouldSwap(kind, left, right, side)) {
     std::swap(left, right);
     std::swap(join->left_keys, join->right_keys);
     if (kind == JoinKind::kLeft) kind = JoinKind::kRight;
@@ -105,7 +102,10 @@ Rel HashOrLoop(Planner& planner, JoinKind kind, JoinInput left, JoinInput right,
   if (loop) {
     auto keep = std::make_unique<Materialize>();
     keep->params = std::move(right.params);
-    Stack(std::move(keep), &right.rel);
+    const binder::Statement& statement = *planner.statement_;
+    if (planner.options_.enable.material || statement.calls_volatile || planner.has_effects_) {
+      Stack(std::move(keep), &right.rel);
+    }
     return LoopJoin(planner, kind, std::move(left.rel), std::move(right.rel), {}, rest);
   }
   join->keeps_order = keep_order;
@@ -117,12 +117,17 @@ Rel HashOrLoop(Planner& planner, JoinKind kind, JoinInput left, JoinInput right,
                     rest);
 }
 
-Rel JoinByLookup(Planner& planner, Rel left, const JoinLeaf& leaf,
-                 const std::vector<Conjunct*>& on) {
-  const AccessPath path = LookupPath(planner, leaf, on).value();
+Rel JoinByLookup(Planner& planner, Rel left, const JoinLeaf& leaf, const AccessPath& path,
+                 const std::vector<Conjunct*>& on, double scan_cost) {
   auto join = std::make_unique<LookupJoin>();
   join->index = path.index->id;
   join->unique = path.point;
+  join->index_only = path.index_only;
+  if (planner.options_.enable.hashjoin && ReadCostsOf(planner, *leaf.table()->table).analyzed) {
+    // The keys of the leaf's own conditions narrow each look-up, but not the scan of a hash table.
+    const double whole = planner.RowCount(*leaf.table()->table) * kHashBuildCost;
+    join->hash_after_rows = std::max(kLookupsBeforeHashMin, std::max(scan_cost, whole) / path.cost);
+  }
   join->keys = planner.LowerAll(path.equal_values, left.ids);
   const auto remaining = [&](std::vector<Conjunct*> conjuncts) {
     for (Conjunct* conjunct : conjuncts) conjunct->used = true;
@@ -139,124 +144,53 @@ Rel JoinByLookup(Planner& planner, Rel left, const JoinLeaf& leaf,
                     remaining(on));
 }
 
-Rel PlanLeaf(Planner& planner, const JoinLeaf& leaf, const SortRequest* sort) {
-  return leaf.kind == JoinKind::kInner ? PlanItem(planner, *leaf.items[0], leaf.own, sort)
-                                       : PlanProduct(planner, leaf.With({}), sort);
-}
-
 Rel JoinByParameter(Planner& planner, Rel left, const JoinLeaf& leaf,
-                    const std::vector<Conjunct*>& on) {
+                    const std::vector<Conjunct*>& on, const std::set<int>* wanted) {
+  Product product = leaf.With(on);
+  product.wanted = wanted;
+  SortRequest first;
+  first.wanted_rows = 1;
+  const bool tests = leaf.kind == JoinKind::kSemi || leaf.kind == JoinKind::kAnti;
   for (Conjunct* conjunct : on) conjunct->used = true;
   Context context;
   context.repeated = true;
   Rel right;
   {
     const InnerContext inside(planner, &context);
-    right = PlanProduct(planner, leaf.With(on), nullptr);
+    right = PlanProduct(planner, product, tests ? &first : nullptr);
   }
   std::vector<ParamBinding> bindings = planner.Bindings(context, left.ids);
   return LoopJoin(planner, leaf.kind, std::move(left), std::move(right), std::move(bindings), {});
 }
 
-class JoinBuilder {
- public:
-  JoinBuilder(Planner& planner, const Product& product, const SortRequest* sort)
-      : planner_(planner),
-        graph_(MakeJoinGraph(planner, product)),
-        sort_(sort),
-        mark_(ParamMark(planner)),
-        pending_(graph_.conditions) {}
-
-  Rel Build() {
-    if (graph_.leaves.empty()) {
-      rel_.node = std::make_unique<Result>();
-    } else if (graph_.leaves.size() == 1) {
-      Start(graph_.leaves[0]);
-    } else {
-      const std::vector<JoinStep> steps = ChooseJoinOrder(planner_, graph_, sort_);
-      Start(graph_.leaves[steps[0].leaf]);
-      for (size_t i = 1; i < steps.size(); ++i) Join(steps[i]);
-    }
-    // Conditions without columns are tested once, before anything is read.
-    const std::vector<Conjunct*> gates =
-        Take([](const Conjunct& c) { return c.movable && c.ids.empty(); });
-    rel_ = planner_.AddFilter(std::move(rel_), Take([](const Conjunct&) { return true; }));
-    if (!gates.empty()) {
-      auto gate = std::make_unique<Filter>();
-      gate->condition = planner_.AndOf(gates, {});
-      gate->once = true;
-      Stack(std::move(gate), &rel_);
-    }
-    return std::move(rel_);
+Rel JoinByMerge(Planner& planner, JoinKind kind, Rel left, Rel right,
+                const std::vector<std::pair<int, int>>& keys, const std::vector<Conjunct*>& rest) {
+  auto join = std::make_unique<MergeJoin>();
+  for (const auto& [left_id, right_id] : keys) {
+    join->left_keys.push_back({SlotOf(left, left_id)});
+    join->right_keys.push_back({SlotOf(right, right_id)});
+    join->key_types.push_back(left.node->columns[static_cast<size_t>(SlotOf(left, left_id))].type);
   }
-
- private:
-  template <typename Fn>
-  std::vector<Conjunct*> Take(const Fn& wanted) {
-    std::vector<Conjunct*> out;
-    std::erase_if(pending_, [&](Conjunct* conjunct) {
-      if (!conjunct->used && wanted(*conjunct)) out.push_back(conjunct);
-      return conjunct->used || wanted(*conjunct);
-    });
-    return out;
-  }
-
-  void Start(const JoinLeaf& leaf) {
-    const auto own = [&](const OrderedColumn& column) { return leaf.ids.count(column.id) > 0; };
-    const bool sorts = sort_ != nullptr && (sort_->limited || graph_.leaves.size() == 1) &&
-                       std::ranges::all_of(sort_->columns, own);
-    rel_ = PlanLeaf(planner_, leaf, sorts ? sort_ : nullptr);
-    keep_order_ = sorts && planner_.Satisfies(rel_, *sort_);
-    if (leaf.kind == JoinKind::kInner) return;
-    auto distinct = std::make_unique<Distinct>();
-    distinct->slots = SlotsFor(planner_, leaf.unique_keys, &rel_);
-    Stack(std::move(distinct), &rel_);
-    rel_.order.clear();
-    pending_.insert(pending_.end(), leaf.on.begin(), leaf.on.end());
-  }
-
-  void Join(const JoinStep& step) {
-    const JoinLeaf& leaf = graph_.leaves[step.leaf];
-    switch (step.method) {
-      case JoinMethod::kLookup:
-        rel_ = JoinByLookup(planner_, std::move(rel_), leaf, step.on);
-        break;
-      case JoinMethod::kParameter:
-        rel_ = JoinByParameter(planner_, std::move(rel_), leaf, step.on);
-        break;
-      case JoinMethod::kScan: {
-        JoinInput left{std::move(rel_), ParamsSince(planner_, mark_)};
-        const size_t mark = ParamMark(planner_);
-        JoinInput right{PlanLeaf(planner_, leaf, nullptr), ParamsSince(planner_, mark)};
-        rel_ = HashOrLoop(planner_, leaf.kind, std::move(left), std::move(right), step.on,
-                          keep_order_);
-        break;
-      }
-    }
-    rel_.node->rows = step.total.rows;
-    rel_.node->cost = step.total.cost;
-    const std::set<int> have(rel_.ids.begin(), rel_.ids.end());
-    const std::vector<Conjunct*> ready = Take([&](const Conjunct& c) {
-      return c.movable && !c.ids.empty() && IsSubset(c.ids, have) && !sql::HasSubplans(*c.expr);
-    });
-    rel_ = planner_.AddFilter(std::move(rel_), ready);
-  }
-
-  Planner& planner_;
-  const JoinGraph graph_;
-  const SortRequest* const sort_;
-  const size_t mark_;
-  std::vector<Conjunct*> pending_;
-  Rel rel_;
-  bool keep_order_ = false;
-};
-
-Rel PlanProduct(Planner& planner, const Product& product, const SortRequest* sort) {
-  const NestingGuard nesting(&planner.depth_);
-  return JoinBuilder(planner, product, sort).Build();
+  join->right = std::move(right.node);
+  const std::vector<OutputColumn>& columns = join->right->columns;
+  return FinishJoin(planner, std::move(join), kind, std::move(left), columns, right.ids, rest);
 }
 
-}  // namespace
+void NarrowJoin(const std::set<int>& wanted, Rel* rel) {
+  auto& join = static_cast<JoinNode&>(*rel->node);
+  std::vector<int> output, ids;
+  std::vector<OutputColumn> columns;
+  for (size_t i = 0; i < rel->ids.size(); ++i) {
+    if (!wanted.contains(rel->ids[i])) continue;
+    output.push_back(static_cast<int>(i));
+    ids.push_back(rel->ids[i]);
+    columns.push_back(join.columns[i]);
+  }
+  if (ids.size() == rel->ids.size()) return;
+  join.output = std::move(output);
+  join.columns = std::move(columns);
+  rel->ids = std::move(ids);
+}
 
 void Planner::AddConjuncts(const sql::Expr& expr, std::vector<Conjunct>* out) {
   if (expr.kind == sql::ExprKind::kAnd) {
@@ -294,14 +228,14 @@ Rel Planner::AddFilter(Rel rel, const std::vector<Conjunct*>& conjuncts) {
 }
 
 Rel Planner::PlanFrom(const std::vector<const binder::From*>& items,
-                      std::vector<Conjunct>* conjuncts, const SortRequest* sort) {
+                      std::vector<Conjunct>* conjuncts) {
   Product product;
   for (const binder::From* item : items) product.Add(*item);
   for (Conjunct& conjunct : *conjuncts) {
     product.conditions.push_back(conjunct.expr);
     conjunct.used = true;
   }
-  return PlanProduct(*this, product, sort);
+  return PlanProduct(*this, product, nullptr);
 }
 
 Rel PlanFullJoin(Planner& planner, const binder::From& from) {
@@ -320,7 +254,8 @@ Rel PlanFullJoin(Planner& planner, const binder::From& from) {
   std::vector<Conjunct*> on;
   on.reserve(conjuncts.size());
   for (Conjunct& conjunct : conjuncts) on.push_back(&conjunct);
-  Rel rel = HashOrLoop(planner, JoinKind::kFull, std::move(left), std::move(right), on, false);
+  Rel rel = HashOrLoop(planner, JoinKind::kFull, std::move(left), std::move(right), on,
+                       HashedSide::kRight);
   rel.node->rows = total.rows;
   rel.node->cost = total.cost + total.rows;
   std::vector<const sql::Expr*> merged;

@@ -66,8 +66,8 @@ std::optional<KeyCondition> AsKeyCondition(const Planner& planner, const binder:
   KeyCondition out;
   out.condition = &condition;
   size_t key = 0;
-  if (condition.kind == ExprKind::kIsNull && !condition.negated && !condition.all) {
-    out.op = KeyOperator::kIsNull;
+  if (condition.kind == ExprKind::kIsNull && !condition.all) {
+    out.op = condition.negated ? KeyOperator::kIsNotNull : KeyOperator::kIsNull;
   } else if (condition.kind == ExprKind::kInList && !condition.negated && name == "=") {
     out.op = KeyOperator::kInList;
   } else if (condition.kind == ExprKind::kAnyAll && !condition.all && name == "=") {
@@ -94,6 +94,7 @@ bool ComparesAsKey(const KeyCondition& condition, const sql::Type& key) {
   };
   switch (condition.op) {
     case KeyOperator::kIsNull:
+    case KeyOperator::kIsNotNull:
       return true;
     case KeyOperator::kLike:
       return IsTextType(key) && sql::IsBytewise(stored) && deterministic(compared);

@@ -15,6 +15,7 @@ enum class KeyOperator : uint8_t {
   kBelow,
   kAbove,
   kIsNull,
+  kIsNotNull,
   kInList,   // any of the values
   kInArray,  // any element of the one value
   kLike,

@@ -38,12 +38,16 @@ std::vector<ParamBinding> Planner::Bindings(const Context& inner,
   return out;
 }
 
-uint32_t Planner::PlanSubquery(uint32_t subquery, const std::vector<int>& ids) {
+uint32_t Planner::PlanSubquery(const sql::Expr& link, const std::vector<int>& ids) {
+  const uint32_t subquery = link.slot;
+  SortRequest first;
+  first.wanted_rows = 1;
+  const bool exists = link.subplan_kind == sql::SubplanKind::kExists;
   Context context;
   context.repeated =
       !binder::OuterColumns(*statement_, statement_->subqueries[subquery].query.get()).empty();
   contexts_.push_back(&context);
-  Rel rel = PlanQuery(*statement_->subqueries[subquery].query, true);
+  Rel rel = PlanQuery(*statement_->subqueries[subquery].query, true, exists ? &first : nullptr);
   contexts_.pop_back();
   Subplan subplan;
   subplan.plan = std::move(rel.node);
@@ -68,7 +72,7 @@ ExprPtr Planner::Lower(const sql::Expr& expr, const std::vector<int>& ids) {
         (*e)->location = location;
       }
     } else if ((*e)->kind == sql::ExprKind::kSubplan) {
-      (*e)->slot = PlanSubquery((*e)->slot, ids);
+      (*e)->slot = PlanSubquery(**e, ids);
     }
   });
   sql::FoldConstants(&out);

@@ -85,7 +85,8 @@ struct IndexRange {
   bool any_is_array = false;
   std::optional<RangeBound> lower;
   std::optional<RangeBound> upper;
-  ExprPtr like_pattern;  // its literal prefix counts; the filter checks the rest
+  ExprPtr like_pattern;   // its literal prefix counts; the filter checks the rest
+  bool not_null = false;  // leaves out the NULLs of that column, as a bound does
 };
 
 // The rows in its own range or in any of the alternatives, each once. They come in the index's

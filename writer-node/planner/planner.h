@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "common/sql/error.h"
 #include "writer-node/binder/bound.h"
@@ -24,6 +25,9 @@ struct PlannerOptions {
   PlanSwitches enable = {};
   // The configured size of the buffer pool. Reads of a table that cannot fit cost round trips.
   double pool_bytes = 1 << 30;
+  // Returns the present value of a stable expression of built-in date and time functions, or none.
+  // It serves estimates only. May be empty.
+  std::function<std::optional<sql::Datum>(const sql::Expr&)> evaluate_stable = {};
 };
 
 // Errors: 0A000, 54001.

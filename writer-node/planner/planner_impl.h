@@ -11,6 +11,7 @@
 // binds it.
 #pragma once
 
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -21,6 +22,7 @@
 #include "common/sql/coerce.h"
 #include "common/sql/functions.h"
 #include "writer-node/binder/bound_walk.h"
+#include "writer-node/planner/ordering.h"
 #include "writer-node/planner/planner.h"
 
 namespace borealis::planner {
@@ -35,13 +37,6 @@ struct Context {
   std::vector<std::pair<int, sql::Type>> order;
   std::vector<int> uses;  // the parameter of each read, in the order of planning
   bool repeated = false;  // it runs again for each outer row
-};
-
-struct OrderedColumn {
-  int id = -1;
-  bool descending = false;
-  bool nulls_first = false;
-  bool not_null = false;
 };
 
 // A planned part with the column numbers of its slots (-1: none of interest).
@@ -66,13 +61,16 @@ struct AccessPath {
   bool point = false;                  // whole keys of a unique index
   std::vector<const Conjunct*> equal;  // for each leading column
   std::vector<ExprPtr> equal_values;
-  double rows = 0;
+  bool index_only = false;
+  double rows = 0;  // of one look-up
   double cost = 0;
 };
 
-struct SortRequest {
-  std::vector<OrderedColumn> columns;
-  bool limited = false;  // a LIMIT stands above: an ordered path ends early
+// An index with its expressions over the column numbers of one item of FROM.
+struct BoundIndex {
+  const catalog::IndexDescriptor* descriptor = nullptr;
+  std::vector<ExprPtr> keys;
+  ExprPtr predicate;
 };
 
 class Planner {
@@ -90,22 +88,21 @@ class Planner {
   std::vector<ExprPtr> LowerAll(const std::vector<ExprPtr>& exprs, const std::vector<int>& ids);
   ExprPtr ParamFor(int id, sql::Type type);
   std::vector<ParamBinding> Bindings(const Context& inner, const std::vector<int>& outer_ids);
-  uint32_t PlanSubquery(uint32_t subquery, const std::vector<int>& ids);
+  uint32_t PlanSubquery(const sql::Expr& link, const std::vector<int>& ids);
 
   // access.cc
   Rel PlanTable(const binder::From& from, std::vector<Conjunct*> conjuncts,
                 const SortRequest* sort);
   std::optional<AccessPath> PathOf(const binder::From& from, const catalog::IndexDescriptor& index,
-                                   double rows, const std::vector<Conjunct*>& conjuncts,
-                                   bool lists = true);
+                                   const std::vector<Conjunct*>& conjuncts);
+  bool NeedsColumn(const binder::From& from, size_t position) const;
   void FillAccess(const binder::From& from, TableAccess* access, PlanNode* node);
   void NoteAccess(const catalog::TablePtr& table);
   double RowCount(const catalog::TableDescriptor& table);
 
   // joins.cc
-  // Joins the items as a product under all of the conditions.
-  Rel PlanFrom(const std::vector<const binder::From*>& items, std::vector<Conjunct>* conjuncts,
-               const SortRequest* sort);
+  // Joins the items as a product under all of the conditions. The result has all columns.
+  Rel PlanFrom(const std::vector<const binder::From*>& items, std::vector<Conjunct>* conjuncts);
   Rel AddFilter(Rel rel, const std::vector<Conjunct*>& conjuncts);
   void AddConjuncts(const sql::Expr& expr, std::vector<Conjunct>* out);
   ExprPtr AndOf(const std::vector<Conjunct*>& conjuncts, const std::vector<int>& ids);
@@ -113,9 +110,16 @@ class Planner {
   ExprPtr ScanFilter(const binder::From& from, const std::vector<Conjunct*>& conjuncts);
 
   // query.cc
-  Rel PlanQuery(const binder::Query& query, bool trim);
-  bool Satisfies(const Rel& rel, const SortRequest& sort);
+  // The ids of `outer` and of the result's order are positions of outputs.
+  Rel PlanQuery(const binder::Query& query, bool trim, const SortRequest* outer = nullptr);
+  static bool Satisfies(const Rel& rel, const SortRequest& sort) {
+    return SortedColumns(rel.order, rel.constant, sort) == sort.columns.size();
+  }
 
+  struct FamilySize {
+    double rows = 0;
+    catalog::TablePtr largest;  // null if that is the head, or none was analyzed
+  };
   struct CteSlot {
     size_t position = 0;  // in Plan::ctes
     Context context;
@@ -129,11 +133,14 @@ class Planner {
   bool has_effects_ = false;
   int depth_ = 0;
   int estimate_depth_ = 0;
-  std::map<const binder::Query*, std::pair<double, double>> estimates_;  // rows and cost
+  std::map<const binder::Query*, std::array<double, 3>> estimates_;  // rows, cost, start-up cost
+  // By descriptor, and the first column number of the item. None: the index cannot be used.
+  std::map<std::pair<const catalog::IndexDescriptor*, int>, std::optional<BoundIndex>> indexes_;
+  std::vector<ExprPtr> order_exprs_;  // of OrderIdOf()
   std::map<const binder::CommonTable*, CteSlot> ctes_;
-  std::map<TableId, double> family_rows_;  // of RowCount()
-  std::vector<ExprPtr> made_exprs_;        // conditions that the statement does not hold
-  std::set<int> whole_rows_;  // first column numbers of tables whose whole row is wanted
+  std::map<TableId, FamilySize> family_sizes_;
+  std::vector<ExprPtr> made_exprs_;  // conditions that the statement does not hold
+  std::set<int> whole_rows_;         // first column numbers of tables whose whole row is wanted
 };
 
 std::vector<int> IdsOf(const std::vector<binder::BoundColumn>& columns);

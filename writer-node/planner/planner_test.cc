@@ -178,7 +178,11 @@ class PlanChecker {
   }
   static void ExpectJoinWidth(const JoinNode& join, size_t right) {
     const bool left_only = join.join == JoinKind::kSemi || join.join == JoinKind::kAnti;
-    EXPECT_EQ(Width(join), Width(*join.left) + (left_only ? 0 : right));
+    const size_t all = Width(*join.left) + (left_only ? 0 : right);
+    EXPECT_EQ(Width(join), join.output ? join.output->size() : all);
+    for (const int slot : join.output.value_or(std::vector<int>())) {
+      EXPECT_LT(static_cast<size_t>(slot), all);
+    }
   }
   static size_t Width(const PlanNode& node) { return node.columns.size(); }
   static bool HasChild(const PlanNode& node) {

@@ -1,9 +1,10 @@
-// Plans SELECT, VALUES and set operations.
+// Plans SELECT and VALUES.
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/planner/costs.h"
 #include "writer-node/planner/recheck.h"
-#include "writer-node/planner/select.h"
+#include "writer-node/planner/requests.h"
 
 namespace borealis::planner {
 namespace {
@@ -23,63 +24,17 @@ const binder::From* LockedItem(const binder::Query& query, const binder::LockSpe
   throw PlanFailure{sql::InternalError("a locked table is missing")};
 }
 
-// Returns ORDER BY as columns of FROM, if it is nothing else and no later step changes the order.
-std::optional<SortRequest> SortRequestOf(const binder::Query& query) {
-  if (query.order_by.empty() || query.aggregated || query.distinct || !query.windows.empty()) {
-    return std::nullopt;
-  }
-  SortRequest out;
-  for (const binder::SortSpec& spec : query.order_by) {
-    const sql::Expr& e = *query.outputs[static_cast<size_t>(spec.output)].expr;
-    if (e.kind != sql::ExprKind::kColumn) return std::nullopt;
-    out.columns.push_back({static_cast<int>(e.slot), spec.descending, spec.nulls_first, false});
-  }
-  out.limited = query.limit != nullptr;
-  return out;
-}
-
-// SELECT min(a) or max(a) alone needs only the first row in a's order, without NULLs.
-std::optional<SortRequest> FirstRowRequest(const binder::Query& query) {
-  if (query.aggregates.size() != 1 || !query.group_by.empty() || query.from.size() != 1 ||
-      query.from[0]->kind != binder::FromKind::kTable) {
-    return std::nullopt;
-  }
-  const binder::AggregateSpec& a = query.aggregates[0];
-  if (a.aggregate->sort_operator.empty() || a.filter != nullptr || a.args.size() != 1 ||
-      a.args[0]->kind != sql::ExprKind::kColumn) {
-    return std::nullopt;
-  }
-  const bool max = a.aggregate->sort_operator == ">";
-  return SortRequest{{{static_cast<int>(a.args[0]->slot), max, max, false}}, true};
-}
-
-// Plans everything before the select list. *sorted says whether the rows are in ORDER BY's order.
-Rel PlanSelect(Planner& planner, const binder::Query& query, bool* sorted) {
-  std::vector<Conjunct> conjuncts;
-  if (query.where != nullptr) planner.AddConjuncts(*query.where, &conjuncts);
-  std::vector<const binder::From*> items;
-  for (const binder::FromPtr& from : query.from) items.push_back(from.get());
+// Plans everything before the select list.
+Rel PlanSelect(Planner& planner, const binder::Query& query, const SortRequest& outputs) {
   // LockRows needs the primary key, which nothing else may name.
   for (const auto& lock : query.locks) planner.whole_rows_.insert(lock.relation_first_column);
-  const std::optional<SortRequest> first = FirstRowRequest(query);
-  const std::optional<SortRequest> sort = first ? first : SortRequestOf(query);
-  ExprPtr not_null;
-  if (first) {
-    not_null = sql::MakeUnary(sql::ExprKind::kIsNull, sql::Clone(*query.aggregates[0].args[0]),
-                              {sql::oid::kBool, -1});
-    not_null->negated = true;
-    planner.AddConjuncts(*not_null, &conjuncts);
-  }
-  Rel rel = planner.PlanFrom(items, &conjuncts, sort ? &*sort : nullptr);
-  *sorted = sort && planner.Satisfies(rel, *sort);
-  if (first && std::exchange(*sorted, false)) {
-    auto limit = std::make_unique<Limit>();
-    limit->limit = sql::MakeConst({sql::oid::kInt8, -1}, sql::Datum::Int(1));
-    Stack(std::move(limit), &rel);
-    rel.node->rows = 1;
-  }
+  const SelectInput input(planner, query);
+  const std::optional<SortRequest> request = InputRequest(planner, query, outputs);
+  const SortRequest* const sort = request ? &*request : nullptr;
+  std::optional<Rel> extremes = PlanExtremes(planner, query, input.product);
+  Rel rel = extremes ? std::move(*extremes) : PlanProduct(planner, input.product, sort);
   rel = PlanSetCalls(planner, query, binder::SetStage::kBeforeGroups, std::move(rel));
-  if (query.aggregated) rel = PlanAggregate(planner, query, std::move(rel));
+  if (query.aggregated) rel = PlanAggregate(planner, query, sort, std::move(rel));
   rel = PlanSetCalls(planner, query, binder::SetStage::kBeforeWindows, std::move(rel));
   rel = PlanWindows(planner, query, std::move(rel));
   return PlanSetCalls(planner, query, binder::SetStage::kBeforeSort, std::move(rel));
@@ -100,29 +55,22 @@ Rel PlanValues(Planner& planner, const binder::Query& query) {
   return OutputsOf(query, std::move(node));
 }
 
-Rel PlanSetOp(Planner& planner, const binder::Query& query) {
-  auto node = std::make_unique<SetOp>();
-  node->op = query.op;
-  node->all = query.all;
-  node->left = planner.PlanQuery(*query.left, true).node;
-  node->right = planner.PlanQuery(*query.right, true).node;
-  node->rows = node->left->rows + (query.op == parser::SetOp::kUnion ? node->right->rows : 0);
-  node->cost = node->left->cost + node->right->cost + (query.all ? 0 : node->rows);
-  return OutputsOf(query, std::move(node));
-}
-
 // Adds the select list, DISTINCT, ORDER BY, row locks and LIMIT.
 class QueryFinisher {
  public:
-  QueryFinisher(Planner& planner, const binder::Query& query, Rel input, bool sorted)
-      : planner_(planner), query_(query), rel_(std::move(input)), sorted_(sorted) {}
+  QueryFinisher(Planner& planner, const binder::Query& query, const SortRequest& outputs, Rel input)
+      : planner_(planner), query_(query), outputs_(outputs), rel_(std::move(input)) {}
 
-  Rel Finish(bool trim) {
-    if (query_.op == parser::SetOp::kNone && query_.values.empty()) {
+  // `outer` is the request whose columns the result's order is to name. It may be null.
+  Rel Finish(bool trim, const SortRequest* outer) {
+    const bool hashes = query_.distinct && query_.distinct_on.empty() && !IsGrouped();
+    if (hashes) rel_.order.clear();
+    sorted_ = Planner::Satisfies(rel_, RequestOf(OrderKeys()));
+    if (selects()) {
       ChoosePostponed();
       ProjectOutputs();
     }
-    if (query_.distinct && query_.distinct_on.empty()) AddDistinct({});
+    if (query_.distinct && query_.distinct_on.empty()) AddWholeDistinct(hashes);
     AddOrder();
     if (!query_.distinct_on.empty()) AddDistinct(query_.distinct_on);
     if (!postponed_.empty() || late_sets_) ProjectPostponed();
@@ -132,10 +80,75 @@ class QueryFinisher {
     Rel out;
     out.ids.assign(rel_.node->columns.size(), -1);
     out.node = std::move(rel_.node);
+    if (outer != nullptr && query_.locks.empty()) NameOrder(*outer, &out);
     return out;
   }
 
  private:
+  bool selects() const { return query_.op == parser::SetOp::kNone && query_.values.empty(); }
+
+  // Returns the number by which rel_.order knows an output.
+  int IdOfOutput(int position) const {
+    constexpr int kFirstOpaqueId = -1000;
+    if (!selects()) return position;
+    const int id = OrderIdOf(planner_, *query_.outputs[static_cast<size_t>(position)].expr);
+    return id != -1 ? id : kFirstOpaqueId - position;
+  }
+
+  SortRequest RequestOf(const std::vector<SortKey>& keys) const {
+    SortRequest request;
+    request.wanted_rows = outputs_.wanted_rows;
+    for (const SortKey& key : keys) {
+      request.columns.push_back({IdOfOutput(key.slot), key.descending, key.nulls_first});
+    }
+    return request;
+  }
+
+  // Gives the result the order of the rows, as far as the outer query asks for its columns.
+  void NameOrder(const SortRequest& outer, Rel* out) const {
+    std::map<int, int> positions;
+    for (const OrderedColumn& column : outer.columns) {
+      const int id = IdOfOutput(column.id);
+      positions.try_emplace(id, column.id);
+      if (rel_.constant.contains(id)) out->constant.insert(column.id);
+    }
+    for (OrderedColumn column : rel_.order) {
+      if (rel_.constant.contains(column.id)) continue;
+      if (!positions.contains(column.id)) return;
+      column.id = positions[column.id];
+      out->order.push_back(column);
+    }
+  }
+
+  std::vector<SortKey> AllOutputs() const {
+    std::vector<SortKey> keys(query_.outputs.size());
+    for (size_t i = 0; i < keys.size(); ++i) keys[i].slot = static_cast<int>(i);
+    return keys;
+  }
+
+  bool CanCompareOutputs() const {
+    return query_.set_columns.empty() && !query_.outputs.empty() &&
+           std::ranges::all_of(query_.outputs,
+                               [](const auto& o) { return sql::IsOrdered(o.type); });
+  }
+
+  // Returns whether rows with equal outputs are adjacent.
+  bool IsGrouped() const {
+    if (rel_.order.empty() || !CanCompareOutputs()) return false;
+    SortRequest request = RequestOf(AllOutputs());
+    request.any_order = true;
+    return Planner::Satisfies(rel_, request);
+  }
+
+  void AddWholeDistinct(bool hashes) {
+    if (hashes && (planner_.options_.enable.hashagg || !CanCompareOutputs()))
+      return AddDistinct({});
+    if (hashes) AddSort(planner_, AllOutputs(), RequestOf(AllOutputs()), &rel_);
+    std::vector<int> slots;
+    for (const SortKey& key : AllOutputs()) slots.push_back(key.slot);
+    AddDistinct(std::move(slots));
+  }
+
   // Some outputs are computed above the sort, where PostgreSQL does: nextval() then counts in the
   // order of the rows, and for what LIMIT leaves out neither it nor a sub-select runs.
   void ChoosePostponed() {
@@ -260,7 +273,8 @@ class QueryFinisher {
     distinct->sorted = !slots.empty();
     distinct->slots = std::move(slots);
     Stack(std::move(distinct), &rel_);
-    rel_.node->rows = std::max(1.0, rel_.node->rows * 0.5);
+    rel_.node->cost += rel_.node->rows;
+    rel_.node->rows = DistinctRows(planner_, query_, rel_.node->rows);
   }
 
   std::vector<SortKey> OrderKeys() const {
@@ -277,17 +291,18 @@ class QueryFinisher {
     for (int output : query_.distinct_on) {
       if (std::ranges::count(keys, output, &SortKey::slot) == 0) keys.push_back({output});
     }
-    if (keys.empty() || sorted_) return;
-    AddSort(std::move(keys), &rel_);
+    if (keys.empty()) return;
+    const SortRequest request = RequestOf(keys);
+    Sort* const sort = AddSort(planner_, std::move(keys), request, &rel_);
+    if (sort == nullptr) return;
     // Only then does the limit count the sort's own rows, and have the same value twice.
     const auto is_stable = [&](const ExprPtr& e) {
       return e == nullptr || !binder::CallsVolatile(*planner_.statement_, *e);
     };
     if (query_.limit != nullptr && query_.distinct_on.empty() && locks_.empty() && !late_sets_ &&
         !query_.with_ties && is_stable(query_.limit) && is_stable(query_.offset)) {
-      auto& sort = static_cast<Sort&>(*rel_.node);
-      sort.limit = planner_.Lower(*query_.limit, {});
-      sort.offset = LowerOptional(planner_, query_.offset, {});
+      sort->limit = planner_.Lower(*query_.limit, {});
+      sort->offset = LowerOptional(planner_, query_.offset, {});
     }
   }
 
@@ -297,13 +312,15 @@ class QueryFinisher {
     limit->offset = LowerOptional(planner_, query_.offset, {});
     if (query_.with_ties) limit->ties = OrderKeys();
     Stack(std::move(limit), &rel_);
-    if (query_.limit != nullptr) rel_.node->rows = LimitedRows(*query_.limit, rel_.node->rows);
+    if (query_.limit != nullptr)
+      LimitEstimate(LimitedRows(*query_.limit, rel_.node->rows), rel_.node.get());
   }
 
   Planner& planner_;
   const binder::Query& query_;
+  const SortRequest& outputs_;
   Rel rel_;
-  const bool sorted_;
+  bool sorted_ = false;         // the input is in the order of ORDER BY
   std::set<size_t> postponed_;  // outputs
   bool late_sets_ = false;
   std::set<int> read_later_;
@@ -313,29 +330,15 @@ class QueryFinisher {
 
 }  // namespace
 
-bool Planner::Satisfies(const Rel& rel, const SortRequest& sort) {
-  size_t at = 0;
-  for (const OrderedColumn& wanted : sort.columns) {
-    if (rel.constant.count(wanted.id) > 0) continue;
-    while (at < rel.order.size() && rel.constant.count(rel.order[at].id) > 0) ++at;
-    if (at >= rel.order.size()) return false;
-    const OrderedColumn& have = rel.order[at];
-    if (have.id != wanted.id || have.descending != wanted.descending) return false;
-    if (!have.not_null && have.nulls_first != wanted.nulls_first) return false;
-    ++at;
-  }
-  return true;
-}
-
-Rel Planner::PlanQuery(const binder::Query& query, bool trim) {
+Rel Planner::PlanQuery(const binder::Query& query, bool trim, const SortRequest* outer) {
   const NestingGuard nesting(&depth_);
   Simplify(statement_, const_cast<binder::Query*>(&query));
   if (query.work_table >= 0) return PlanRecursiveUnion(*this, query);
-  bool sorted = false;
-  Rel rel = query.op != parser::SetOp::kNone ? PlanSetOp(*this, query)
+  const SortRequest outputs = OutputRequest(query, outer);
+  Rel rel = query.op != parser::SetOp::kNone ? PlanSetOp(*this, query, outputs)
             : !query.values.empty()          ? PlanValues(*this, query)
-                                             : PlanSelect(*this, query, &sorted);
-  return QueryFinisher(*this, query, std::move(rel), sorted).Finish(trim);
+                                             : PlanSelect(*this, query, outputs);
+  return QueryFinisher(*this, query, outputs, std::move(rel)).Finish(trim, outer);
 }
 
 }  // namespace borealis::planner

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -14,7 +15,18 @@ namespace borealis::planner {
 void Stack(std::unique_ptr<UnaryNode> node, Rel* rel);
 // Returns the slots that hold the values of `exprs`, and appends columns for those that need one.
 std::vector<int> SlotsFor(Planner& planner, const std::vector<const sql::Expr*>& exprs, Rel* rel);
-void AddSort(std::vector<SortKey> keys, Rel* rel);
+// Returns the slot of a column that the relation has.
+int SlotOf(const Rel& rel, int id);
+// Sorts by the keys, which are the request's columns, as far as the rows are not in that order.
+// Returns the new node, or null.
+Sort* AddSort(const Planner& planner, std::vector<SortKey> keys, const SortRequest& request,
+              Rel* rel);
+// Does the same for a request of columns that the relation has.
+void EnsureOrder(const Planner& planner, const SortRequest& request, Rel* rel);
+// Returns the UNION ALL of two plans, with the columns of the first.
+std::unique_ptr<SetOp> MakeAppend(PlanPtr left, PlanPtr right);
+// Lowers the estimates of a node that stops after so many rows.
+void LimitEstimate(double rows, PlanNode* node);
 ExprPtr LowerOptional(Planner& planner, const ExprPtr& expr, const std::vector<int>& ids);
 SetCall LowerSetCall(Planner& planner, const SetCall& call, const std::vector<int>& ids);
 
@@ -56,9 +68,20 @@ bool Simplify(binder::Statement* statement, binder::Query* query);
 bool IsSelectFromWhere(const binder::Query& query);
 
 // ---- grouping.cc
-Rel PlanAggregate(Planner& planner, const binder::Query& query, Rel input);
+// `request` is what the input was asked for, or null.
+Rel PlanAggregate(Planner& planner, const binder::Query& query, const SortRequest* request,
+                  Rel input);
 Rel PlanWindows(Planner& planner, const binder::Query& query, Rel input);
 Rel PlanSetCalls(Planner& planner, const binder::Query& query, binder::SetStage stage, Rel input);
+
+// ---- extremes.cc
+struct Product;
+// Returns the few rows of the input that decide a query of min() and max(), if that is cheaper.
+std::optional<Rel> PlanExtremes(Planner& planner, const binder::Query& query, const Product& input);
+
+// ---- set_operations.cc
+// The ids of `outputs` and of the result's order are positions.
+Rel PlanSetOp(Planner& planner, const binder::Query& query, const SortRequest& outputs);
 
 // ---- sources.cc
 // Plans an item that is no join, or a FULL JOIN, with the conditions on it alone.

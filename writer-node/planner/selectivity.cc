@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <map>
 
+#include "common/sql/collation.h"
 #include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/reference_key.h"
 #include "writer-node/catalog/statistics.h"
+#include "writer-node/planner/column_statistics.h"
 #include "writer-node/planner/key_condition.h"
 
 namespace borealis::planner {
@@ -23,52 +25,9 @@ constexpr double kOtherShare = 0.3;
 // the whole table, which costs hardly less where the table is small, and far more where it is not.
 constexpr double kListShareMax = 0.02;
 constexpr double kArrayElements = 10;
-// A table this small says little about the values that it will have when the plan is run again.
-constexpr double kAnalyzedRowsMin = 100;
-
-// Returns where `value` lies between two bounds, by the first bytes in which these differ.
-double Interpolate(ByteView low, ByteView value, ByteView high) {
-  const auto same = static_cast<size_t>(
-      std::mismatch(low.begin(), low.end(), high.begin(), high.end()).first - low.begin());
-  const auto number = [same](ByteView bytes) {
-    double n = 0;
-    for (size_t i = same; i < same + 6; ++i) {
-      n = n * 256 + (i < bytes.size() ? static_cast<uint8_t>(bytes[i]) : 0);
-    }
-    return n;
-  };
-  const double width = number(high) - number(low);
-  return width > 0 ? std::clamp((number(value) - number(low)) / width, 0.0, 1.0) : 0.5;
-}
-
-// Returns the share of the rows that have neither a null nor one of the common values.
-double UncommonShare(const catalog::ColumnStatistics& column) {
-  double share = 1 - column.null_fraction;
-  for (const auto& [value, fraction] : column.common) share -= fraction;
-  return std::max(0.0, share);
-}
-
-double ShareEqualTo(const catalog::ColumnStatistics& column, ByteView key) {
-  for (const auto& [value, fraction] : column.common) {
-    if (value == key) return fraction;
-  }
-  return UncommonShare(column) /
-         std::max(1.0, column.distinct - static_cast<double>(column.common.size()));
-}
-
-double ShareBelow(const catalog::ColumnStatistics& column, ByteView key, bool inclusive) {
-  double share = 0;
-  for (const auto& [value, fraction] : column.common) {
-    if (value < key || (inclusive && value == key)) share += fraction;
-  }
-  const std::vector<ByteView>& bounds = column.histogram;
-  const auto above = std::upper_bound(bounds.begin(), bounds.end(), key);
-  if (above == bounds.begin()) return share;
-  if (above == bounds.end()) return share + UncommonShare(column);
-  const double parts =
-      static_cast<double>(above - bounds.begin() - 1) + Interpolate(*(above - 1), key, *above);
-  return share + UncommonShare(column) * parts / static_cast<double>(bounds.size() - 1);
-}
+constexpr size_t kListValuesMax = 100;  // that are looked up; the others count as their mean
+// Below so many rows, testing a condition on a sample costs more than a wrong estimate does.
+constexpr double kSampledRowsMin = 1000;
 
 bool IsUniqueColumn(const catalog::TableDescriptor& table, ColumnId column) {
   const auto makes_unique = [column](const catalog::IndexDescriptor& index) {
@@ -79,12 +38,60 @@ bool IsUniqueColumn(const catalog::TableDescriptor& table, ColumnId column) {
          std::any_of(table.secondary.begin(), table.secondary.end(), makes_unique);
 }
 
+// Returns the number of rows at the last ANALYZE. An empty table tells nothing of its future.
+std::optional<double> AnalyzedRows(const Planner& planner, const catalog::TableDescriptor& table) {
+  const auto rows = catalog::TableStatistics(*planner.statement_->catalog, table).rows();
+  return rows == 0.0 ? std::nullopt : rows;
+}
+
+const Planner::FamilySize& SizeOfFamily(Planner& planner, const catalog::TableDescriptor& table) {
+  const auto [entry, is_new] = planner.family_sizes_.try_emplace(table.id);
+  Planner::FamilySize& size = entry->second;
+  if (!is_new) return size;
+  double most = 0, unanalyzed = 0;
+  if (!table.is_partitioned()) size.rows = most = AnalyzedRows(planner, table).value_or(0);
+  for (const auto& below : catalog::DescendantsOf(*planner.statement_->catalog, table)) {
+    if (below->is_partitioned()) continue;
+    const catalog::TableStatistics statistics(*planner.statement_->catalog, *below);
+    const double rows = statistics.rows().value_or(0);
+    size.rows += rows;
+    unanalyzed += statistics.rows() ? 0 : TableStats().row_count;
+    if (rows <= most) continue;
+    most = rows;
+    size.largest = below;
+  }
+  size.rows = size.rows + unanalyzed > 0 ? size.rows + unanalyzed : TableStats().row_count;
+  return size;
+}
+
+// Returns the table whose statistics describe this one: of a family, that with the most rows.
+const catalog::TableDescriptor& DescribedBy(Planner& planner,
+                                            const catalog::TableDescriptor& table) {
+  if (!table.heads_family()) return table;
+  const catalog::TablePtr& largest = SizeOfFamily(planner, table).largest;
+  return largest != nullptr ? *largest : table;
+}
+
+// Returns whether it is computed from the clock and constants by built-in functions alone.
+bool IsClockExpression(const sql::Expr& expr) {
+  namespace oid = sql::oid;
+  constexpr sql::TypeOid kTypes[] = {oid::kDate, oid::kTimestamp, oid::kTimestamptz,
+                                     oid::kInterval};
+  if (expr.kind == ExprKind::kConst) return true;
+  const bool converts = expr.kind == ExprKind::kTypmod || expr.kind == ExprKind::kIoCast;
+  const bool calls = expr.kind == ExprKind::kCall && expr.routine == nullptr &&
+                     expr.function->volatility != sql::Volatility::kVolatile;
+  return (converts || calls) && std::ranges::count(kTypes, expr.type.oid) > 0 &&
+         std::ranges::all_of(expr.args, [](const ExprPtr& arg) { return IsClockExpression(*arg); });
+}
+
 class ShareEstimator {
  public:
   ShareEstimator(Planner& planner, const binder::From& from)
       : planner_(planner),
         from_(from),
-        statistics_(*planner.statement_->catalog, *from.table),
+        described_(DescribedBy(planner, *from.table)),
+        statistics_(*planner.statement_->catalog, described_),
         rows_(planner.RowCount(*from.table)) {}
 
   // Conditions count as independent, except that two bounds of one column make a range.
@@ -113,7 +120,8 @@ class ShareEstimator {
         share *= bounds.side[0].value_or(1) * bounds.side[1].value_or(1);
       } else if (bounds.known) {
         const double present = 1 - ColumnAt(position)->null_fraction;
-        share *= std::max(*bounds.side[0] + *bounds.side[1] - present, 1 / rows_);
+        // A range within one part of the histogram still has a value.
+        share *= std::max(*bounds.side[0] + *bounds.side[1] - present, 1 / Distinct(position));
       } else {
         share *= kBothBoundsShare;
       }
@@ -124,14 +132,22 @@ class ShareEstimator {
   double Distinct(int position) {
     if (position >= 0 && IsUniqueColumn(*from_.table, Descriptor(position).id)) return rows_;
     const catalog::ColumnStatistics* column = ColumnAt(position);
-    return std::max(1.0, column != nullptr ? column->distinct : 1 / kEqualShare);
+    if (column == nullptr) return 1 / kEqualShare;
+    // Values that are nearly unique in one partition are expected to differ from the others'.
+    const double described_rows = statistics_.rows().value_or(rows_);
+    const bool scales = column->distinct > described_rows / 2;
+    return std::max(1.0, column->distinct * (scales ? rows_ / described_rows : 1));
   }
 
-  // Returns the number of groups by a column, if the table's statistics tell.
-  std::optional<double> Groups(const sql::Expr& key) {
-    const int position = PositionOf(key);
-    if (ColumnAt(position) == nullptr) return std::nullopt;
-    return Distinct(position);
+  const catalog::ColumnStatistics* ColumnAt(int position) {
+    if (position < 0 || statistics_.rows().value_or(0) == 0) return nullptr;
+    const auto [entry, first] = columns_.try_emplace(position);
+    if (first) {
+      const auto same = std::ranges::find(described_.columns, Descriptor(position).name,
+                                          &catalog::ColumnDescriptor::name);
+      if (same != described_.columns.end()) entry->second = statistics_.Column(*same);
+    }
+    return entry->second ? &*entry->second : nullptr;
   }
 
  private:
@@ -147,20 +163,79 @@ class ShareEstimator {
     return -1;
   }
 
-  const catalog::ColumnStatistics* ColumnAt(int position) {
-    if (position < 0 || statistics_.rows().value_or(0) < kAnalyzedRowsMin) return nullptr;
-    const auto [entry, first] = columns_.try_emplace(position);
-    if (first) entry->second = statistics_.Column(Descriptor(position));
-    return entry->second ? &*entry->second : nullptr;
+  // Returns a value of the condition, if it is known now.
+  ExprPtr ConstantOf(const KeyCondition& key, size_t value, int position) const {
+    const sql::Type type = Descriptor(position).type();
+    ExprPtr folded = ComparesAsKey(key, type) ? ValueForKey(key, value, type) : nullptr;
+    if (folded == nullptr || folded->kind == ExprKind::kConst) return folded;
+    const auto& evaluate = planner_.options_.evaluate_stable;
+    if (!evaluate || !IsClockExpression(*folded)) return nullptr;
+    std::optional<sql::Datum> present = evaluate(*folded);
+    return present ? sql::MakeConst(folded->type, std::move(*present)) : nullptr;
   }
 
-  // Returns a value of the condition as statistics hold it, if it is a constant.
-  std::optional<Bytes> ConstantKey(const KeyCondition& key, size_t value, int position) const {
+  // Returns a value as statistics hold it.
+  std::optional<Bytes> KeyOf(const sql::Type& given, const sql::Datum& value, int position) const {
+    if (value.is_null()) return std::nullopt;
     const sql::Type type = Descriptor(position).type();
-    const ExprPtr folded = ComparesAsKey(key, type) ? ValueForKey(key, value, type) : nullptr;
-    if (folded == nullptr || folded->kind != ExprKind::kConst || folded->value.is_null()) return {};
-    const auto fitted = catalog::AsKeyOf(folded->type, folded->value, type);
+    const auto fitted = catalog::AsKeyOf(given, value, type);
     return fitted ? std::optional(catalog::StatisticsKeyOf(type, *fitted)) : std::nullopt;
+  }
+
+  std::optional<Bytes> ConstantKey(const KeyCondition& key, size_t value, int position) const {
+    const ExprPtr constant = ConstantOf(key, value, position);
+    return constant == nullptr ? std::nullopt : KeyOf(constant->type, constant->value, position);
+  }
+
+  // Evaluates a condition that reads one column on that column's statistics. Estimates show in
+  // EXPLAIN, so this must not become a way to probe the rows that a policy hides.
+  std::optional<double> OfSample(const sql::Expr& condition, double rare) {
+    if (from_.policy != nullptr || rows_ < kSampledRowsMin || sql::HasSubplans(condition))
+      return {};
+    std::set<int> ids;
+    binder::CollectColumns(*planner_.statement_, condition, &ids);
+    if (ids.size() != 1) return std::nullopt;
+    const auto at = std::ranges::find(from_.columns, *ids.begin(), &binder::BoundColumn::id);
+    const int position = static_cast<int>(at - from_.columns.begin());
+    if (at == from_.columns.end() || ColumnAt(position) == nullptr) return std::nullopt;
+    ExprPtr test = sql::Clone(condition);
+    sql::Rewrite(&test, [](ExprPtr* e) {
+      if ((*e)->kind == ExprKind::kColumn) (*e)->slot = 0;
+    });
+    sql::FoldConstants(&test);
+    return ShareBySample(*ColumnAt(position), Descriptor(position).type(), *test, rare);
+  }
+
+  double OfLike(const KeyCondition& key, int position) {
+    const catalog::ColumnStatistics* column = ColumnAt(position);
+    const ExprPtr pattern = column == nullptr ? nullptr : ConstantOf(key, 0, position);
+    double rare = kEqualShare;
+    if (pattern != nullptr && !pattern->value.is_null()) {
+      const std::string_view text = pattern->value.string_value();
+      const std::string_view prefix = text.substr(0, text.find_first_of("%_\\"));
+      const double share = std::max(ShareWithPrefix(*column, Descriptor(position).type(), prefix),
+                                    1 / Distinct(position));
+      if (!prefix.empty() && text.substr(prefix.size()) == "%") return share;
+      rare = std::min(rare, share);
+    }
+    return OfSample(*key.condition, rare).value_or(kLikeShare);
+  }
+
+  double OfArray(const KeyCondition& key, int position) {
+    const catalog::ColumnStatistics* column = ColumnAt(position);
+    const ExprPtr array = column == nullptr ? nullptr : ConstantOf(key, 0, position);
+    if (array == nullptr || array->value.is_null()) {
+      return kArrayElements * OfEquality(key, 0, position);
+    }
+    double share = 0;
+    const sql::Type type = sql::ElementType(array->type);
+    const std::vector<sql::Datum>& elements = array->value.array_value().elements;
+    const size_t tested = std::min(elements.size(), kListValuesMax);
+    for (size_t i = 0; i < tested; ++i) {
+      const std::optional<Bytes> value = KeyOf(type, elements[i], position);
+      if (value) share += std::max(ShareEqualTo(*column, *value), 1 / rows_);
+    }
+    return tested == 0 ? 0 : share * static_cast<double>(elements.size()) / tested;
   }
 
   std::optional<double> OfBound(const KeyCondition& key, int position) {
@@ -183,6 +258,10 @@ class ShareEstimator {
   double OfKey(const KeyCondition& key, int position) {
     const catalog::ColumnStatistics* column = ColumnAt(position);
     const double list_max = column == nullptr ? kListShareMax : 1;
+    if (position < 0 && key.op != KeyOperator::kLike) {
+      if (const auto sampled = OfSample(*key.condition, kEqualShare / 2)) return *sampled;
+    }
+    const size_t tested = std::min(key.values.size(), kListValuesMax);
     double share = 0;
     switch (key.op) {
       case KeyOperator::kEqual:
@@ -191,13 +270,15 @@ class ShareEstimator {
         return 1 - OfEquality(key, 0, position);
       case KeyOperator::kIsNull:
         return column == nullptr ? kLikeShare : column->null_fraction;
+      case KeyOperator::kIsNotNull:
+        return 1 - (column == nullptr ? kLikeShare : column->null_fraction);
       case KeyOperator::kInList:
-        for (size_t i = 0; i < key.values.size(); ++i) share += OfEquality(key, i, position);
-        return std::min(share, list_max);
+        for (size_t i = 0; i < tested; ++i) share += OfEquality(key, i, position);
+        return std::min(share * static_cast<double>(key.values.size()) / tested, list_max);
       case KeyOperator::kInArray:
-        return std::min(kArrayElements * OfEquality(key, 0, position), list_max);
+        return std::min(OfArray(key, position), list_max);
       case KeyOperator::kLike:
-        return kLikeShare;
+        return OfLike(key, position);
       case KeyOperator::kBelow:
       case KeyOperator::kAbove:
         break;
@@ -216,57 +297,42 @@ class ShareEstimator {
       return 1 - fails;
     }
     if (condition.kind == ExprKind::kConst) return condition.value.is_true() ? 1 : 0;
-    if (condition.kind == ExprKind::kIsNull && condition.negated) {
-      const catalog::ColumnStatistics* column = ColumnAt(PositionOf(*parts[0]));
-      return 1 - (column == nullptr ? kLikeShare : column->null_fraction);
-    }
     if (const catalog::ColumnStatistics* column = ColumnAt(PositionOf(condition))) {
       return ShareEqualTo(*column,
                           catalog::StatisticsKeyOf(condition.type, sql::Datum::Bool(true)));
     }
-    return kOtherShare;
+    if (const std::optional<double> sampled = OfSample(condition, kEqualShare)) return *sampled;
+    const std::string_view op = condition.function == nullptr ? "" : condition.function->op;
+    const bool excludes = op == "<>" || op == "!~~" || op == "!~~*" || condition.negated;
+    if (excludes && condition.kind != ExprKind::kSubplan) return 1 - kLikeShare;
+    const bool matches = op == "@>" || op == "@@" || op == "&&" || op == "?" || op == "~~*";
+    return matches || (op == "=" && condition.kind == ExprKind::kCall) ? kLikeShare : kOtherShare;
   }
 
   Planner& planner_;
   const binder::From& from_;
+  const catalog::TableDescriptor& described_;
   const catalog::TableStatistics statistics_;
   const double rows_;
   std::map<int, std::optional<catalog::ColumnStatistics>> columns_;  // by position
 };
 
-std::optional<double> GroupsByColumn(Planner& planner, const binder::Query& query,
-                                     const sql::Expr& key) {
-  std::vector<const binder::From*> items;
-  items.reserve(query.from.size());
-  for (const binder::FromPtr& from : query.from) items.push_back(from.get());
-  for (size_t i = 0; i < items.size(); ++i) {
-    const binder::From& item = *items[i];
-    if (item.kind == binder::FromKind::kJoin) {
-      items.insert(items.end(), {item.left.get(), item.right.get()});
-    } else if (item.kind == binder::FromKind::kTable) {
-      if (const auto groups = ShareEstimator(planner, item).Groups(key)) return groups;
-    }
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 double Planner::RowCount(const catalog::TableDescriptor& table) {
   if (options_.stats) return std::max(1.0, options_.stats(table).row_count);
-  const catalog::CatalogSnapshot& catalog = *statement_->catalog;
-  const auto own_rows = [&catalog](const catalog::TableDescriptor& each) {
-    if (each.is_partitioned()) return 0.0;
-    return catalog::TableStatistics(catalog, each).rows().value_or(TableStats().row_count);
-  };
-  if (!table.heads_family()) return std::max(kAnalyzedRowsMin, own_rows(table));
-  const auto [entry, is_new] = family_rows_.try_emplace(table.id, 0);
-  if (is_new) {
-    entry->second = own_rows(table);
-    for (const auto& below : catalog::DescendantsOf(catalog, table))
-      entry->second += own_rows(*below);
-  }
-  return std::max(kAnalyzedRowsMin, entry->second);
+  if (table.heads_family()) return SizeOfFamily(*this, table).rows;
+  return AnalyzedRows(*this, table).value_or(TableStats().row_count);
+}
+
+bool IsAnalyzed(Planner& planner, const catalog::TableDescriptor& table) {
+  return planner.options_.stats || AnalyzedRows(planner, DescribedBy(planner, table)).has_value();
+}
+
+std::optional<double> ArrayLength(const sql::Expr& array) {
+  if (array.kind == ExprKind::kArray && !array.all) return static_cast<double>(array.args.size());
+  if (array.kind != ExprKind::kConst || array.value.is_null()) return std::nullopt;
+  return static_cast<double>(array.value.array_value().elements.size());
 }
 
 double Selectivity(Planner& planner, const binder::From& from,
@@ -283,17 +349,20 @@ double DistinctValues(Planner& planner, const binder::From& from, int position) 
   return std::min(ShareEstimator(planner, from).Distinct(position), planner.RowCount(*from.table));
 }
 
-// Keys count as independent.
-double GroupCount(Planner& planner, const binder::Query& query, double rows) {
-  constexpr double kUnknownGroupShare = 0.1;
-  double groups = 1;
-  for (const binder::GroupKey& key : query.group_by) {
-    if (key.dependent) continue;
-    const std::optional<double> known = GroupsByColumn(planner, query, *key.expr);
-    if (!known) return std::max({1.0, groups, rows * kUnknownGroupShare});
-    groups = std::min(groups * *known, rows);
+double NullShare(Planner& planner, const binder::From& from, int position) {
+  if (from.table->columns[static_cast<size_t>(position)].not_null) return 0;
+  ShareEstimator estimator(planner, from);
+  const catalog::ColumnStatistics* column = estimator.ColumnAt(position);
+  return column == nullptr ? 0 : column->null_fraction;
+}
+
+std::map<Bytes, double> CommonValues(Planner& planner, const binder::From& from, int position) {
+  std::map<Bytes, double> values;
+  ShareEstimator estimator(planner, from);
+  if (const catalog::ColumnStatistics* column = estimator.ColumnAt(position)) {
+    for (const auto& [value, fraction] : column->common) values.emplace(value, fraction);
   }
-  return std::max(1.0, groups);
+  return values;
 }
 
 }  // namespace borealis::planner

@@ -2,6 +2,8 @@
 // this module.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <span>
 
 #include "writer-node/planner/planner_impl.h"
@@ -16,8 +18,13 @@ double Selectivity(Planner& planner, const binder::From& from, const sql::Expr& 
 
 // Returns the expected number of distinct values in a column of the table; at least 1.
 double DistinctValues(Planner& planner, const binder::From& from, int position);
+double NullShare(Planner& planner, const binder::From& from, int position);
+// Returns the frequent values of a column, as statistics hold them, with their shares of the rows.
+std::map<Bytes, double> CommonValues(Planner& planner, const binder::From& from, int position);
 
-// Returns the expected number of groups that an aggregated query makes of so many rows; at least 1.
-double GroupCount(Planner& planner, const binder::Query& query, double rows);
+// Returns whether the table's number of rows is known.
+bool IsAnalyzed(Planner& planner, const catalog::TableDescriptor& table);
+// Returns the number of elements of an array, if the expression shows it.
+std::optional<double> ArrayLength(const sql::Expr& array);
 
 }  // namespace borealis::planner

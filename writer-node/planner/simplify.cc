@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "writer-node/planner/select.h"
+#include "writer-node/planner/join_graph.h"
 
 namespace borealis::planner {
 namespace {
@@ -66,9 +66,10 @@ class Simplifier {
     if (kept_.empty()) return changed_;
     std::set<int> local;
     for (const binder::FromPtr& from : query_->from) binder::DefinedColumns(*from, &local);
+    for (const Kept& kept : kept_) PushValuesDown(kept, local);
     MoveConjuncts(&query_->where, [&](const sql::Expr& part) { return PushDown(part, local); });
     for (const Kept& kept : kept_) {
-      DropUnreadOutputs(*kept.from);
+      DropUnreadOutputs(kept.from->query.get(), CountReads(*kept.from));
       Simplify(statement_, kept.from->query.get());
     }
     return true;
@@ -239,15 +240,54 @@ class Simplifier {
     return false;
   }
 
-  void DropUnreadOutputs(const binder::From& from) {
-    binder::Query& sub = *from.query;
-    if (sub.op != parser::SetOp::kNone || !sub.values.empty() || sub.distinct) return;
-    const std::vector<size_t> reads = CountReads(from);
-    for (size_t i = 0; i < reads.size(); ++i) {
-      binder::OutputColumn& output = sub.outputs[i];
-      const bool sorts =
-          std::ranges::count(sub.order_by, static_cast<int>(i), &binder::SortSpec::output) > 0;
-      if (reads[i] > 0 || sorts || binder::CallsVolatile(*statement_, *output.expr)) continue;
+  // Adds the conditions that all rows fulfill to which the sub-select contributes. Returns whether
+  // it is in `from`, and not in a full join.
+  static bool AddConditionsOver(const binder::From& from, const binder::From& sub, Product* out) {
+    if (&from == &sub) return true;
+    if (from.kind != binder::FromKind::kJoin || from.join == parser::JoinType::kFull) return false;
+    const bool in_left = AddConditionsOver(*from.left, sub, out);
+    if (!in_left && !AddConditionsOver(*from.right, sub, out)) return false;
+    const bool preserved =
+        from.join == (in_left ? parser::JoinType::kLeft : parser::JoinType::kRight);
+    if (from.on != nullptr && !preserved) out->AddCondition(*from.on);
+    return true;
+  }
+
+  // Gives a sub-select the values that joins equate its columns with. A row with another value
+  // either finds no partner or fails WHERE, and so would the NULLs that may take its place.
+  void PushValuesDown(const Kept& kept, const std::set<int>& local) {
+    Product holding;
+    if (query_->where != nullptr) holding.AddCondition(*query_->where);
+    const auto holds = [&](const auto& from) {
+      return AddConditionsOver(*from, *kept.from, &holding);
+    };
+    if (std::ranges::none_of(query_->from, holds)) return;
+    EqualColumns equal(local);
+    for (const sql::Expr* condition : holding.conditions) equal.Add(*condition);
+    for (size_t i = 0; i < kept.from->columns.size(); ++i) {
+      const binder::BoundColumn& column = kept.from->columns[i];
+      const EqualClass* found = equal.ClassOf(column.id);
+      if (found == nullptr || found->value == nullptr || found->columns.size() < 2 ||
+          copied_ > kCopiedNodesMax || !CanReceive(*kept.from->query, {i})) {
+        continue;
+      }
+      const ExprPtr read = sql::MakeColumn(static_cast<uint32_t>(column.id), column.type);
+      Receive(kept.from->query.get(), *kept.from, *MakeEquality(*read, *found->value));
+    }
+  }
+
+  void DropUnreadOutputs(binder::Query* sub, std::vector<size_t> reads) {
+    if (!sub->values.empty() || sub->distinct || sub->work_table >= 0) return;
+    for (const binder::SortSpec& spec : sub->order_by) {
+      if (spec.output < std::ssize(reads)) ++reads[static_cast<size_t>(spec.output)];
+    }
+    if (sub->op == parser::SetOp::kUnion && sub->all) {
+      DropUnreadOutputs(sub->left.get(), reads);
+      DropUnreadOutputs(sub->right.get(), reads);
+    }
+    for (size_t i = 0; sub->op == parser::SetOp::kNone && i < reads.size(); ++i) {
+      binder::OutputColumn& output = sub->outputs[i];
+      if (reads[i] > 0 || binder::CallsVolatile(*statement_, *output.expr)) continue;
       output.expr = sql::MakeNull(output.type);
     }
   }

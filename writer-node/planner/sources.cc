@@ -2,8 +2,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "writer-node/planner/join_graph.h"
+#include "writer-node/planner/column_estimates.h"
+#include "writer-node/planner/estimates.h"
 #include "writer-node/planner/plan_modify.h"
+#include "writer-node/planner/requests.h"
 
 namespace borealis::planner {
 namespace {
@@ -22,19 +24,27 @@ Rel PlanFunctions(Planner& planner, const binder::From& from) {
   for (const SetCall& call : from.calls) scan->calls.push_back(LowerSetCall(planner, call, {}));
   scan->ordinality = from.ordinality;
   scan->alias = from.alias;
-  return RelOf(std::move(scan), from, from.calls[0].function != nullptr ? 100 : 1);
+  return RelOf(std::move(scan), from, FunctionRows(from));
+}
+
+Rel PlanSubqueryItem(Planner& planner, const binder::From& from, const SortRequest* sort) {
+  const std::optional<SortRequest> request = SubqueryRequest(from, sort);
+  Rel rel = planner.PlanQuery(*from.query, false, request ? &*request : nullptr);
+  for (size_t i = 0; i < from.columns.size(); ++i) rel.ids[i] = from.columns[i].id;
+  for (OrderedColumn& column : rel.order) column.id = rel.ids[static_cast<size_t>(column.id)];
+  for (const int position : std::exchange(rel.constant, {})) {
+    rel.constant.insert(rel.ids[static_cast<size_t>(position)]);
+  }
+  return rel;
 }
 
 // Plans an item that is not a table, without conditions.
-Rel PlanSource(Planner& planner, const binder::From& from) {
+Rel PlanSource(Planner& planner, const binder::From& from, const SortRequest* sort) {
   switch (from.kind) {
     case binder::FromKind::kTable:
       break;
-    case binder::FromKind::kSubquery: {
-      Rel rel = planner.PlanQuery(*from.query, false);
-      for (size_t i = 0; i < from.columns.size(); ++i) rel.ids[i] = from.columns[i].id;
-      return rel;
-    }
+    case binder::FromKind::kSubquery:
+      return PlanSubqueryItem(planner, from, sort);
     case binder::FromKind::kFunction:
       return PlanFunctions(planner, from);
     case binder::FromKind::kJoin:
@@ -67,7 +77,13 @@ Rel PlanSource(Planner& planner, const binder::From& from) {
 Rel PlanOnce(Planner& planner, const binder::From& from, const std::vector<Conjunct*>& own,
              const SortRequest* sort) {
   if (from.kind == binder::FromKind::kTable) return planner.PlanTable(from, own, sort);
-  return planner.AddFilter(PlanSource(planner, from), own);
+  Rel rel = PlanSource(planner, from, sort);
+  double rows = rel.node->rows;
+  const binder::From* const item = &from;
+  for (const Conjunct* conjunct : own) rows *= ConditionShare(planner, {&item, 1}, *conjunct->expr);
+  rel = planner.AddFilter(std::move(rel), own);
+  rel.node->rows = std::max(1.0, rows);
+  return rel;
 }
 
 // The conditions on an item that is read for each row of an outer query.
@@ -101,7 +117,7 @@ Rel PlanRepeatedly(Planner& planner, const binder::From& from, const std::vector
   const RepeatedConditions conditions = SplitByOuterColumns(planner, from, own);
   if (from.kind == binder::FromKind::kTable) {
     if (conditions.keys.empty() || EstimateTable(planner, from, own).cost <
-                                       EstimateTable(planner, from, conditions.fixed).cost) {
+                                       EstimateTable(planner, from, conditions.fixed).cost / 2) {
       return PlanOnce(planner, from, own, sort);
     }
   } else if (!binder::OuterColumns(*planner.statement_, from).empty() ||
@@ -117,6 +133,7 @@ Rel PlanRepeatedly(Planner& planner, const binder::From& from, const std::vector
       index->key_types.push_back(key.type);
     }
     Stack(std::move(index), &rel);
+    rel.node->startup_cost = 0;
     rel.node->rows = rel.node->cost = std::max(1.0, rel.node->rows * 0.01);
   } else if (from.kind == binder::FromKind::kSubquery) {
     Stack(std::make_unique<Materialize>(), &rel);

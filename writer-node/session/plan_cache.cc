@@ -103,6 +103,13 @@ planner::PlannerOptions MakePlannerOptions(const PlanScope& scope) {
   options.check_cancel = CancelCheckFor(scope, kPlanStepsPerCheck);
   options.enable = scope.enable;
   options.pool_bytes = static_cast<double>(scope.requester.pool_bytes);
+  if (scope.requester.session == nullptr) return options;
+  options.evaluate_stable = [session = scope.requester.session](const sql::Expr& expr) {
+    sql::EvalContext context;
+    context.session = session;
+    sql::SqlResult<sql::Datum> value = sql::Eval(expr, context, nullptr);
+    return value.ok() ? std::optional(std::move(*value)) : std::nullopt;
+  };
   return options;
 }
 

@@ -1,0 +1,51 @@
+// Finds the classes of columns that conditions make equal to each other, or to a value. Private to
+// this module.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "writer-node/planner/planner_impl.h"
+
+namespace borealis::planner {
+
+// Only built-in equalities within one family of types and under one deterministic collation count.
+// Those are transitive, and reveal nothing of a row but their result.
+struct EqualClass {
+  std::vector<const sql::Expr*> columns;  // as the conditions have them
+  const sql::Expr* value = nullptr;       // reads none of the local columns; may be null
+  std::set<int> given_value;              // the columns that a condition equates with a value
+};
+
+// Borrows the conditions.
+class EqualColumns {
+ public:
+  // All other columns count as values.
+  explicit EqualColumns(const std::set<int>& local) : local_(local) {}
+
+  // Notes a condition that holds. Returns whether it equates two local columns.
+  bool Add(const sql::Expr& condition);
+  // Returns null for a column that is equal to nothing.
+  const EqualClass* ClassOf(int id) const;
+  // Returns the classes of two or more columns.
+  std::vector<EqualClass> Classes() const;
+
+ private:
+  size_t Enter(const sql::Expr& column);
+  bool IsLocalColumn(const sql::Expr& expr) const;
+  bool IsValue(const sql::Expr& expr) const;
+
+  const std::set<int>& local_;
+  std::vector<EqualClass> classes_;  // one that was merged into another is empty
+  std::map<int, size_t> class_of_;
+};
+
+// Returns the number of the column that the expression is, apart from relabeling; else -1.
+int ColumnIdOf(const sql::Expr& expr);
+// Returns whether it is an equality that classes are made of, whatever its two sides are.
+bool IsPlainEquality(const sql::Expr& condition);
+// Returns `column = other`, for a column of a class and its value or another of its columns.
+ExprPtr MakeEquality(const sql::Expr& column, const sql::Expr& other);
+
+}  // namespace borealis::planner
