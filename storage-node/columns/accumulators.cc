@@ -12,6 +12,7 @@ namespace {
 // Consecutive rows of one group use different cells, so that an addition need not wait for the
 // last.
 constexpr uint32_t kLanes = 4;
+constexpr size_t kBranchesMax = 8;  // of a CASE
 
 std::optional<Fold> FoldOf(std::string_view aggregate) {
   if (aggregate == "count") return Fold::kCount;
@@ -37,53 +38,82 @@ int64_t FoldLanes(Fold fold, const int64_t* lanes) {
 std::optional<Accumulators> Accumulators::Make(const SegmentView& view, fragment::Runner* runner,
                                                bool other_rows) {
   Accumulators made(view, runner);
-  for (const fragment::Call& call : runner->fragment().calls) {
+  for (size_t call = 0; call < runner->fragment().calls.size(); ++call) {
     if (!made.AddCall(call, other_rows)) return std::nullopt;
   }
   return made;
 }
 
-bool Accumulators::AddCall(const fragment::Call& call, bool other_rows) {
+bool Accumulators::AddCall(size_t index, bool other_rows) {
+  const fragment::Call& call = runner_->fragment().calls[index];
   const std::optional<Fold> fold = FoldOf(call.aggregate->name);
   if (!fold) return false;
-  Total total{*fold};
   const sql::Expr* const arg = call.args.empty() ? nullptr : call.args[0].get();
-  const bool numeric = arg != nullptr && arg->type.oid == sql::oid::kNumeric;
-  if (arg != nullptr && (*fold != Fold::kCount || arg->kind != sql::ExprKind::kColumn)) {
+  const bool by_cases = arg != nullptr && arg->kind == sql::ExprKind::kCase;
+  // Of 1.0 and 1.00, min and max return the later one, and Flush() comes out of turn.
+  if ((*fold == Fold::kMin || *fold == Fold::kMax) && arg->type.oid == sql::oid::kNumeric &&
+      (other_rows || by_cases)) {
+    return false;
+  }
+  if (!by_cases) return AddSource(index, *fold, arg, std::nullopt);
+  // Each branch gets totals of its own, because the scale of a sum depends on which were taken.
+  const size_t branches = (arg->args.size() + 1) / 2;
+  if (branches > kBranchesMax) return false;
+  for (size_t branch = 0; branch < branches; ++branch) {
+    const sql::Expr& result = *arg->args[std::min(2 * branch + 1, arg->args.size() - 1)];
+    if (result.kind == sql::ExprKind::kConst && result.value.is_null()) continue;
+    if (!AddSource(index, *fold, &result, branch)) return false;
+  }
+  return true;
+}
+
+bool Accumulators::AddSource(size_t index, Fold fold, const sql::Expr* arg,
+                             std::optional<size_t> branch) {
+  Total total{fold};
+  if (arg != nullptr && (fold != Fold::kCount || arg->kind != sql::ExprKind::kColumn)) {
     const std::optional<size_t> step = arithmetic_.Add(*arg);
     if (!step) return false;
     const Arithmetic::Step& bounds = arithmetic_.step(*step);
     const int64_t limit = INT64_MAX / static_cast<int64_t>(view_->rows());
-    if (*fold == Fold::kSum && (bounds.max > limit || bounds.min < -limit)) return false;
-    // Of 1.0 and 1.00, min and max return the later one, and Flush() comes out of turn.
-    if ((*fold == Fold::kMin || *fold == Fold::kMax) && numeric && other_rows) return false;
-    if (*fold != Fold::kCount) total.step = *step;
+    if (fold == Fold::kSum && (bounds.max > limit || bounds.min < -limit)) return false;
+    if (fold != Fold::kCount) total.step = *step;
   }
-  const std::optional<size_t> subset = SubsetFor(call);
-  if (!subset) return false;
-  std::vector<Total>& totals = subsets_[*subset].totals;
+  std::optional<Predicate> rows = RowsOf(runner_->fragment().calls[index], branch);
+  if (!rows) return false;
+  std::vector<Predicate> parts;
+  parts.push_back(std::move(*rows));
+  if (arg != nullptr) parts.push_back(WithoutNulls(*arg, *view_));
+  Predicate keep = Predicate::All(std::move(parts));
+
+  auto subset = std::ranges::find_if(subsets_, [&keep](const Subset& known) {
+    return keep.is_always() && known.keep.is_always();
+  });
+  if (subset == subsets_.end()) subset = subsets_.insert(subset, {std::move(keep), {Total{}}});
+  std::vector<Total>& totals = subset->totals;
   const auto same = std::ranges::find_if(totals, [&total](const Total& known) {
     return known.fold == total.fold && known.step == total.step;
   });
-  sources_.push_back({*subset, static_cast<size_t>(same - totals.begin()), numeric});
+  sources_.push_back({index, static_cast<size_t>(subset - subsets_.begin()),
+                      static_cast<size_t>(same - totals.begin()),
+                      arg != nullptr && arg->type.oid == sql::oid::kNumeric});
   if (same == totals.end()) totals.push_back(std::move(total));
   return true;
 }
 
-std::optional<size_t> Accumulators::SubsetFor(const fragment::Call& call) {
+// Returns the predicate of the rows that pass the call's FILTER and take that branch of its CASE.
+std::optional<Predicate> Accumulators::RowsOf(const fragment::Call& call,
+                                              std::optional<size_t> branch) const {
   std::vector<Predicate> parts;
-  if (call.filter != nullptr) {
-    std::optional<Predicate> filter = CompilePredicate(*call.filter, *view_, runner_->context());
-    if (!filter) return std::nullopt;
-    parts.push_back(std::move(*filter));
+  const auto add = [&](const sql::Expr& condition, bool holds) {
+    std::optional<Predicate> part = CompilePredicate(condition, *view_, runner_->context());
+    if (part) parts.push_back(holds ? std::move(*part) : Predicate::Except(std::move(*part)));
+    return part.has_value();
+  };
+  if (call.filter != nullptr && !add(*call.filter, true)) return std::nullopt;
+  for (size_t i = 0; branch && i <= *branch && 2 * i + 1 < call.args[0]->args.size(); ++i) {
+    if (!add(*call.args[0]->args[2 * i], i == *branch)) return std::nullopt;
   }
-  if (!call.args.empty()) parts.push_back(WithoutNulls(*call.args[0], *view_));
-  Predicate keep = Predicate::All(std::move(parts));
-  for (size_t i = 0; keep.is_always() && i < subsets_.size(); ++i) {
-    if (subsets_[i].keep.is_always()) return i;
-  }
-  subsets_.push_back({std::move(keep), {Total{}}});
-  return subsets_.size() - 1;
+  return Predicate::All(std::move(parts));
 }
 
 void Accumulators::Add(size_t first_row, Selection rows, const uint32_t* numbers, uint32_t size) {
@@ -111,10 +141,10 @@ void Accumulators::AddToSubset(Subset* subset, size_t first_row, Selection rows,
 
 sql::SqlStatus Accumulators::Flush(std::span<const uint32_t> groups) {
   for (uint32_t number = 1; number <= groups.size(); ++number) {
-    for (size_t call = 0; call < sources_.size(); ++call) {
-      const sql::Datum saved = SavedState(sources_[call], number);
+    for (const Source& source : sources_) {
+      const sql::Datum saved = SavedState(source, number);
       if (saved.is_null()) continue;
-      SQL_RETURN_IF_ERROR(runner_->MergeSaved(groups[number - 1], call, saved));
+      SQL_RETURN_IF_ERROR(runner_->MergeSaved(groups[number - 1], source.call, saved));
     }
   }
   return {};

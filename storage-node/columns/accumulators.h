@@ -35,8 +35,9 @@ class Accumulators {
     Predicate keep;
     std::vector<Total> totals;
   };
-  // Where the result of a call is found.
+  // Where the result of a call is found, or with CASE the part of it that one branch contributes.
   struct Source {
+    size_t call = 0;
     size_t subset = 0;
     size_t total = 0;
     bool numeric = false;
@@ -44,8 +45,10 @@ class Accumulators {
 
   Accumulators(const SegmentView& view, fragment::Runner* runner)
       : view_(&view), runner_(runner), arithmetic_(&view) {}
-  bool AddCall(const fragment::Call& call, bool other_rows);
-  std::optional<size_t> SubsetFor(const fragment::Call& call);
+  bool AddCall(size_t index, bool other_rows);
+  // Adds the total of `arg`, which may be null, for a branch of the call's CASE or for all of it.
+  bool AddSource(size_t index, Fold fold, const sql::Expr* arg, std::optional<size_t> branch);
+  std::optional<Predicate> RowsOf(const fragment::Call& call, std::optional<size_t> branch) const;
   void AddToSubset(Subset* subset, size_t first_row, Selection rows, const uint32_t* numbers,
                    uint32_t size);
   sql::Datum SavedState(const Source& source, uint32_t number) const;
@@ -54,7 +57,7 @@ class Accumulators {
   fragment::Runner* runner_;
   Arithmetic arithmetic_;
   std::vector<Subset> subsets_;
-  std::vector<Source> sources_;  // by call
+  std::vector<Source> sources_;
 };
 
 }  // namespace borealis::columns

@@ -66,6 +66,14 @@ Predicate Predicate::ByRow(std::function<bool(size_t row)> test) {
   return by_row;
 }
 
+Predicate Predicate::Except(Predicate other) {
+  if (other.is_always()) return Never();
+  if (other.is_never()) return Always();
+  Predicate except(Kind::kExcept);
+  except.parts_.push_back(std::move(other));
+  return except;
+}
+
 Predicate Predicate::All(std::vector<Predicate> parts) {
   Predicate all = Always();
   for (Predicate& part : parts) {
@@ -99,6 +107,8 @@ void Predicate::Apply(size_t first_row, std::span<uint8_t> mask) {
       return;
     case Kind::kAny:
       return ApplyAny(first_row, mask);
+    case Kind::kExcept:
+      return ApplyExcept(first_row, mask);
     case Kind::kByRow:
       return ApplyByRow(first_row, mask);
   }
@@ -113,6 +123,13 @@ void Predicate::ApplyAny(size_t first_row, std::span<uint8_t> mask) {
     part.Apply(first_row, {found.data(), mask.size()});
     MoveMatches(found.data(), mask.data(), {untested.data(), mask.size()});
   }
+}
+
+void Predicate::ApplyExcept(size_t first_row, std::span<uint8_t> mask) {
+  std::array<uint8_t, kBlockRows> found, unused{};
+  std::ranges::copy(mask, found.begin());
+  parts_[0].Apply(first_row, {found.data(), mask.size()});
+  MoveMatches(found.data(), unused.data(), mask);
 }
 
 void Predicate::ApplyOrdered(size_t first_row, std::span<uint8_t> mask) {

@@ -32,6 +32,8 @@ class Predicate {
   static Predicate Ordered(Arithmetic arithmetic, size_t left, size_t right, int orders);
   // Holds for the rows that `test` accepts. It is asked only for rows that are still in question.
   static Predicate ByRow(std::function<bool(size_t row)> test);
+  // Holds where the other does not.
+  static Predicate Except(Predicate other);
   static Predicate All(std::vector<Predicate> parts);
   static Predicate Any(std::vector<Predicate> parts);
 
@@ -41,10 +43,11 @@ class Predicate {
   void Apply(size_t first_row, std::span<uint8_t> mask);
 
  private:
-  enum class Kind : uint8_t { kRange, kListed, kOrdered, kAll, kAny, kByRow };
+  enum class Kind : uint8_t { kRange, kListed, kOrdered, kAll, kAny, kExcept, kByRow };
 
   explicit Predicate(Kind kind) : kind_(kind) {}
   void ApplyAny(size_t first_row, std::span<uint8_t> mask);
+  void ApplyExcept(size_t first_row, std::span<uint8_t> mask);
   void ApplyOrdered(size_t first_row, std::span<uint8_t> mask);
   void ApplyByRow(size_t first_row, std::span<uint8_t> mask) const;
 

@@ -183,6 +183,15 @@ class PieceTest : public ::testing::Test {
     ExprPtr arg = Col(slots[Below(6)]);
     if (Below(3) == 0) arg = Op(Below(2) == 0 ? "*" : "-", Col(kPrice), std::move(arg));
     const sql::TypeOid type = arg->type.oid;
+    if (Below(3) == 0) {
+      auto cases = std::make_unique<sql::Expr>(sql::ExprKind::kCase);
+      cases->type = {type};
+      cases->args.push_back(RandomCondition(0));
+      cases->args.push_back(Below(4) == 0 ? sql::MakeNull({type}) : Const(type, "1"));
+      if (Below(2) == 0) cases->args.push_back(RandomCondition(0));
+      cases->args.push_back(std::move(arg));
+      arg = std::move(cases);
+    }
     call.aggregate = sql::ResolveAggregate(names[Below(5)], false, std::span(&type, 1))->aggregate;
     call.args.push_back(std::move(arg));
     if (Below(4) == 0) call.filter = RandomCondition(0);

@@ -67,7 +67,8 @@ void ChooseParallel(const PlanNode& node, const Consumer& consumer, Use use, Tab
 
 // Returns how a node uses its child at `position`, given the use of its own rows.
 Use UseOfChild(const PlanNode& node, size_t position, Use use) {
-  if (node.kind == NodeKind::kLimit) use.to_the_end = false;
+  if (node.kind == NodeKind::kLimit)
+    use.to_the_end &= static_cast<const Limit&>(node).limit == nullptr;
   if (node.kind == NodeKind::kSort) use.to_the_end |= static_cast<const Sort&>(node).presorted == 0;
   if (node.kind == NodeKind::kAggregate) {
     use.to_the_end |= !static_cast<const Aggregate&>(node).sorted;
