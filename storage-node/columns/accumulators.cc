@@ -13,6 +13,7 @@ namespace {
 // last.
 constexpr uint32_t kLanes = 4;
 constexpr size_t kBranchesMax = 8;  // of a CASE
+constexpr size_t kTotalsBytesMax = 16u << 20;
 
 std::optional<Fold> FoldOf(std::string_view aggregate) {
   if (aggregate == "count") return Fold::kCount;
@@ -114,6 +115,12 @@ std::optional<Predicate> Accumulators::RowsOf(const fragment::Call& call,
     if (!add(*call.args[0]->args[2 * i], i == *branch)) return std::nullopt;
   }
   return Predicate::All(std::move(parts));
+}
+
+bool Accumulators::HasRoomFor(size_t combinations) const {
+  size_t totals = 0;
+  for (const Subset& subset : subsets_) totals += subset.totals.size();
+  return totals * combinations * kLanes * sizeof(int64_t) <= kTotalsBytesMax;
 }
 
 void Accumulators::Add(size_t first_row, Selection rows, const uint32_t* numbers, uint32_t size) {

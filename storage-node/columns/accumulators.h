@@ -19,6 +19,8 @@ class Accumulators {
   static std::optional<Accumulators> Make(const SegmentView& view, fragment::Runner* runner,
                                           bool other_rows);
 
+  // Returns whether the totals of so many combinations stay within their bound of memory.
+  bool HasRoomFor(size_t combinations) const;
   // Adds the selected rows of a block. `numbers` has their combinations, of which there are `size`.
   void Add(size_t first_row, Selection rows, const uint32_t* numbers, uint32_t size);
   // Merges the totals of combination i + 1 into the runner's group groups[i].

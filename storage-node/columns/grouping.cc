@@ -19,6 +19,7 @@ std::optional<Grouping> Grouping::Make(const SegmentView& view, std::span<const 
     }
     grouping.columns_.push_back(&column);
   }
+  grouping.size_max_ = std::min<uint64_t>(combinations, view.rows());
   const size_t hashed_size = std::bit_ceil(view.rows() * 2);
   const bool direct = combinations <= hashed_size * 4;
   grouping.numbers_.resize(direct ? combinations : hashed_size);

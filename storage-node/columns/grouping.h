@@ -24,6 +24,8 @@ class Grouping {
   sql::SqlStatus Assign(size_t first_row, Selection rows, const OnFirstRow& on_first_row,
                         uint32_t* numbers);
   uint32_t size() const { return size_; }
+  // Returns how many combinations there can be.
+  size_t size_max() const { return size_max_; }
 
  private:
   Grouping() = default;
@@ -34,6 +36,7 @@ class Grouping {
   std::vector<uint32_t> numbers_;
   std::vector<uint64_t> hashed_;  // parallel to numbers_, which is then a hash table
   uint32_t size_ = 0;
+  size_t size_max_ = 0;
 };
 
 }  // namespace borealis::columns

@@ -40,7 +40,10 @@ class RowConsumer {
     if (accumulators_ || fragment.reduction == fragment::Reduction::kDistinct) {
       grouping_ = Grouping::Make(view, key_slots_);
     }
-    if (!grouping_) accumulators_.reset();
+    if (accumulators_ && !(grouping_ && accumulators_->HasRoomFor(grouping_->size_max()))) {
+      accumulators_.reset();
+      grouping_.reset();
+    }
     writes_records_ = !fragment.aggregates && fragment.reduction == fragment::Reduction::kNone;
   }
 

@@ -21,6 +21,8 @@ constexpr uint32_t kPieceRowsMax = 65536;
 constexpr uint64_t kColumnRowsPerStoredRow = 8;  // in the size of a piece
 constexpr size_t kOverfullFactor = 3;            // at which a piece ends within a segment
 constexpr size_t kSegmentCutsMax = 256;
+// A scan of a segment may copy the default of an added column for each row.
+constexpr size_t kDefaultBytesMax = 512;
 constexpr uint32_t kPageRows = 2048;
 constexpr uint64_t kPageBytes = 512u << 10;
 // After the first time a request ends with its current page, and after the second it fails.
@@ -80,7 +82,11 @@ class Piece {
     for (const sql::RowColumn& column : runner_.fragment().columns) ids_.insert(column.id.value());
     const bool one_index = request.start.size() >= wire::kIndexPrefixBytes &&
                            request.end <= wire::PrefixEnd(wire::IndexPrefixOf(request.start));
-    if (one_index) use_ = runner_.fragment().column_use;
+    const bool short_defaults =
+        std::ranges::all_of(runner_.fragment().columns, [](const sql::RowColumn& column) {
+          return column.missing.memory_bytes() <= kDefaultBytesMax;
+        });
+    if (one_index && short_defaults) use_ = runner_.fragment().column_use;
   }
 
   Result<Bytes> Run() {
