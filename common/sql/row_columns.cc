@@ -51,35 +51,91 @@ inline bool SkipRowHeader(UnreadColumns* row, uint64_t version_min) {
   return true;
 }
 
-// Steps over integers as long as they have a head of one byte below `head_limit` and are not near
-// the row's end. Returns true if it came to `wanted_head`, and has read its value.
-[[gnu::always_inline]] inline bool ReadLeadingIntegers(uint64_t head_limit, uint64_t wanted_head,
-                                                       UnreadColumns* row, Datum* out) {
-  while (row->end - row->at > 8) {
-    const uint64_t head = static_cast<uint8_t>(*row->at);
-    const uint64_t word = GetU64(row->at + 1);
-    const uint64_t ends = row_format::LastBytesOf(word);
-    if (ends == 0) break;
-    const char* const next = row->at + 2 + static_cast<unsigned>(std::countr_zero(ends)) / 8;
-    if (head == wanted_head) {
-      out->SetInt(row_format::UnZigZag(row_format::VarintOfWord(word, ends)));
-      row->at = next;
-      --row->count;
-      return true;
+// The bytes in front of the values of one column. Ids from 2048 on have none of these heads.
+class ColumnHeads {
+ public:
+  explicit ColumnHeads(uint32_t id)
+      : bytes_(id < 16 ? 1 : 2),
+        mask_(id < 16 ? 0xff : 0xffff),
+        base_(id < 16     ? id << 3
+              : id < 2048 ? (id << 3 & 0x7f) | 0x80 | (id >> 4) << 8
+                          : UINT32_MAX) {}
+
+  // Steps over the column if it comes next, is an integer or a short string or numeric, and is not
+  // near the row's end. Returns whether it has. With kRead it stores the value, which must then be
+  // of that kind. Otherwise the row is unchanged.
+  template <bool kRead>
+  [[gnu::always_inline]] bool Step(DatumKind kind, UnreadColumns* row, Datum* out) const {
+    if (row->end - row->at < 10) return false;
+    const uint32_t form = (GetU16(row->at) & mask_) ^ base_;
+    const char* const value = row->at + bytes_;
+    const uint64_t word = GetU64(value);
+    if (form == row_format::kFormInt) {
+      const uint64_t ends = row_format::LastBytesOf(word);
+      if (ends == 0 || (kRead && kind != DatumKind::kInt)) return false;
+      if (kRead) out->SetInt(row_format::UnZigZag(row_format::VarintOfWord(word, ends)));
+      row->at = value + 1 + static_cast<unsigned>(std::countr_zero(ends)) / 8;
+    } else {
+      const bool numeric = form == row_format::kFormNumeric;
+      const auto size = static_cast<ptrdiff_t>(word & 0xff);
+      if ((!numeric && form != row_format::kFormString) || size >= 0x80 ||
+          size >= row->end - value) {
+        return false;
+      }
+      if (kRead && !BorrowBytes(numeric, kind, {value + 1, static_cast<size_t>(size)}, out)) {
+        return false;
+      }
+      row->at = value + 1 + size;
     }
-    if (head >= head_limit || (head & 7) != row_format::kFormInt) break;
-    row->at = next;
     --row->count;
+    return true;
   }
-  return false;
-}
+
+ private:
+  [[gnu::always_inline]] static bool BorrowBytes(bool numeric, DatumKind kind, ByteView bytes,
+                                                 Datum* out) {
+    int64_t units = 0;
+    int scale = 0;
+    if (numeric ? kind != DatumKind::kNumeric || !ReadShortNumeric(bytes, &units, &scale)
+                : kind != DatumKind::kString) {
+      return false;
+    }
+    out->Borrow(kind, bytes);
+    return true;
+  }
+
+  const size_t bytes_;
+  const uint32_t mask_;
+  const uint32_t base_;  // the head with form 0
+};
+
+// Brings the rows of the next call into the cache. A burst of prefetches would stall the processor,
+// so each pass over the rows asks for one more line of each.
+class RowPrefetcher {
+ public:
+  explicit RowPrefetcher(std::span<const ByteView> rows) : rows_(rows) {}
+
+  void Touch(size_t i) const {
+    if (i >= rows_.size()) return;
+    const ByteView row = rows_.data()[i];
+    __builtin_prefetch(row.data() + std::min(row.size(), offset_));
+  }
+  void EndPass() {
+    constexpr size_t kStepBytes = 48, kOffsetMax = 96;
+    offset_ += kStepBytes;
+    if (offset_ > kOffsetMax) rows_ = {};
+  }
+
+ private:
+  std::span<const ByteView> rows_;
+  size_t offset_ = 0;
+};
 
 }  // namespace
 
 Status RowDecoder::BorrowRows(std::span<const ByteView> rows, std::span<const ByteView> later,
                               Datum* out, size_t width) const {
-  constexpr uint64_t kLongHead = 0x80, kNoHead = 0x100;
-  constexpr size_t kSecondPrefetchOffset = 32;
+  constexpr uint32_t kSkippedIdsMax = 64;
   static_assert(kRowsTogether <= 32);
   BOREALIS_CHECK(rows.size() <= kRowsTogether);
   std::array<UnreadColumns, kRowsTogether> unread;
@@ -94,24 +150,29 @@ Status RowDecoder::BorrowRows(std::span<const ByteView> rows, std::span<const By
     unread[i] = row;
     if (!common) give_up(i);
   }
-  // A burst of prefetches would stall the processor, so they are spread over the first two columns.
-  size_t prefetch_offset = 0;
+  RowPrefetcher prefetcher(later);
+  UnreadColumns* const states = unread.data();
+  const size_t count = rows.size();
+  uint32_t next_id = 1;
   for (const Wanted column : by_id_) {
-    const uint64_t head_limit = std::min(uint64_t{column.id} << 3, kLongHead);
-    const bool is_short_integer = column.kind == DatumKind::kInt && head_limit < kLongHead;
-    const uint64_t head = is_short_integer ? head_limit | row_format::kFormInt : kNoHead;
-    for (size_t i = 0; i < rows.size(); ++i) {
-      if (i < later.size()) {
-        __builtin_prefetch(later[i].data() + std::min(later[i].size(), prefetch_offset));
+    // What these passes leave, such as a long string, ReadAnyColumn() steps over.
+    for (uint32_t id = next_id; id < column.id && id < next_id + kSkippedIdsMax; ++id) {
+      const ColumnHeads heads(id);
+      for (size_t i = 0; i < count; ++i) {
+        prefetcher.Touch(i);
+        heads.Step<false>(DatumKind::kNull, &states[i], nullptr);
       }
-      Datum* const value = out + i * width + column.slot;
-      UnreadColumns row = unread[i];
-      const bool read = ReadLeadingIntegers(head_limit, head, &row, value) ||
-                        ReadAnyColumn(column.id, column.kind, rows[i], &row, value);
-      unread[i] = row;
-      if (!read) give_up(i);
+      prefetcher.EndPass();
     }
-    if (std::exchange(prefetch_offset, kSecondPrefetchOffset) != 0) later = {};
+    next_id = column.id + 1;
+    const ColumnHeads heads(column.id);
+    for (size_t i = 0; i < count; ++i) {
+      prefetcher.Touch(i);
+      Datum* const value = out + i * width + column.slot;
+      if (heads.Step<true>(column.kind, &states[i], value)) continue;
+      if (!ReadAnyColumn(column.id, column.kind, rows[i], &states[i], value)) give_up(i);
+    }
+    prefetcher.EndPass();
   }
   for (; uncommon != 0; uncommon &= uncommon - 1) {
     const auto i = static_cast<size_t>(std::countr_zero(uncommon));
