@@ -1,12 +1,17 @@
 #include "common/sql/batch/batch_eval.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "common/sql/batch/batch_case.h"
 
 namespace borealis::sql {
 namespace {
 
 // Smaller batches are evaluated row by row.
 constexpr size_t kCompiledRowsMin = 8;
+// These bound the memory and the stack that an OR or a CASE takes when its rows are dealt out.
+constexpr size_t kSplitArmsMax = 16, kSplitDepthMax = 3;
 
 // Returns whether a computed value of the type can be so large that a batch of them must be cut.
 bool MayBeLarge(const Type& type) {
@@ -14,22 +19,76 @@ bool MayBeLarge(const Type& type) {
   return info == nullptr || info->kind == DatumKind::kString || info->kind >= DatumKind::kArray;
 }
 
+// Writes the rows that are not among `left_out`, which are in the same order, to `out`. That may be
+// the storage of `rows`.
+RowBatch RowsExcept(RowBatch rows, RowBatch left_out, const Datum** out) {
+  size_t count = 0, next = 0;
+  for (const Datum* row : rows) {
+    const bool leaves = next < left_out.size() && left_out[next] == row;
+    next += leaves ? 1 : 0;
+    if (!leaves) out[count++] = row;
+  }
+  return {out, count};
+}
+
+// Returns whether a BatchCase may evaluate the expression. Its nesting is bounded, for the stack.
+bool IsFlatCase(const Expr& expr) {
+  if (expr.kind != ExprKind::kCase || expr.args.size() > 2 * kSplitArmsMax) return false;
+  size_t cases = 0;
+  Visit(expr, [&cases](const Expr& node) {
+    cases += node.kind == ExprKind::kCase ? 1 : 0;
+    return true;
+  });
+  return cases <= kSplitDepthMax;
+}
+
 }  // namespace
 
 void BatchFilter::AddParts(const Expr& expr) {
-  if (expr.kind != ExprKind::kAnd) return parts_.push_back({&expr, Program::Compile(expr)});
-  for (const ExprPtr& arg : expr.args) AddParts(*arg);
+  if (expr.kind == ExprKind::kAnd) {
+    for (const ExprPtr& arg : expr.args) AddParts(*arg);
+    return;
+  }
+  Part& part = parts_.emplace_back();
+  part.expr = &expr;
+  const bool may_split =
+      expr.kind == ExprKind::kOr && depth_ < kSplitDepthMax && expr.args.size() <= kSplitArmsMax;
+  // A program would compute all parts of an AND for all rows.
+  const auto is_and = [](const ExprPtr& arm) { return arm->kind == ExprKind::kAnd; };
+  if (IsRepeatable(expr) && !(may_split && std::ranges::any_of(expr.args, is_and))) {
+    part.program = Program::Compile(expr);
+  }
+  if (part.program != nullptr || !may_split) return;
+  part.arms.reserve(expr.args.size());
+  for (const ExprPtr& arg : expr.args) {
+    BatchFilter& arm = part.arms.emplace_back(arg.get(), &context_, pace_);
+    arm.any_order_ = any_order_;
+    arm.depth_ = depth_ + 1;
+  }
+}
+
+// Each arm sees only the rows that those before it have not accepted. `rows` may be passed_ itself.
+SqlResult<RowBatch> BatchFilter::KeepAny(std::vector<BatchFilter>* arms, RowBatch rows) {
+  const Datum* rejected[kBatchRowsMax];
+  RowBatch rest = rows;
+  for (size_t i = 0; i < arms->size() && !rest.empty(); ++i) {
+    SQL_ASSIGN_OR_RETURN(const RowBatch accepted, (*arms)[i].Apply(rest));
+    rest = RowsExcept(rest, accepted, rejected);
+  }
+  return RowsExcept(rows, rest, passed_.data());
 }
 
 SqlResult<RowBatch> BatchFilter::Apply(RowBatch rows) {
   if (condition_ == nullptr) return rows;
   if (passed_.size() < rows.size()) passed_.resize(rows.size());
   if (rows.size() >= kCompiledRowsMin && !std::exchange(compiled_, true)) {
-    if (IsRepeatable(*condition_)) AddParts(*condition_);
+    if (any_order_ || IsRepeatable(*condition_)) AddParts(*condition_);
   }
   if (parts_.empty()) return Keep(*condition_, nullptr, rows);
   for (size_t i = 0; i < parts_.size() && !rows.empty(); ++i) {
-    SQL_ASSIGN_OR_RETURN(rows, Keep(*parts_[i].expr, parts_[i].program.get(), rows));
+    Part& part = parts_[i];
+    SQL_ASSIGN_OR_RETURN(rows, part.arms.empty() ? Keep(*part.expr, part.program.get(), rows)
+                                                 : KeepAny(&part.arms, rows));
   }
   return rows;
 }
@@ -61,6 +120,9 @@ BatchProjection::BatchProjection(std::vector<Column> columns, EvalContext* conte
       pace_(std::move(pace)),
       buffer_(columns_.size()) {}
 
+BatchProjection::BatchProjection(BatchProjection&& other) noexcept = default;
+BatchProjection::~BatchProjection() = default;
+
 std::vector<BatchProjection::Column> BatchProjection::ColumnsOf(const std::vector<ExprPtr>& exprs) {
   std::vector<Column> columns;
   columns.reserve(exprs.size());
@@ -78,6 +140,9 @@ void BatchProjection::Compile() {
   for (const Column& column : columns_) {
     const bool computes = column.guard < 0 && !Unwrapped(*column.expr).args.empty();
     programs_.push_back(computes ? Program::Compile(*column.expr) : nullptr);
+    const Expr& expr = Unwrapped(*column.expr);
+    const bool splits = computes && programs_.back() == nullptr && IsFlatCase(expr);
+    cases_.push_back(splits ? std::make_unique<BatchCase>(expr, &context_, pace_) : nullptr);
   }
 }
 
@@ -119,6 +184,11 @@ SqlStatus BatchProjection::ApplyToColumn(size_t column, RowBatch rows) {
     for (size_t i = 0; i < rows.size(); ++i) out[i * width].Alias(rows[i][slot]);
     return {};
   }
+  if (expr.kind == ExprKind::kConst) {
+    for (size_t i = 0; i < rows.size(); ++i) out[i * width].Alias(expr.value);
+    return {};
+  }
+  if (cases_[column] != nullptr) return cases_[column]->Apply(rows, out, width);
   if (Program* program = programs_[column].get()) {
     SQL_ASSIGN_OR_RETURN(const Register* result, program->Run(rows, context_, pace_));
     if (result != nullptr) {

@@ -14,6 +14,8 @@
 
 namespace borealis::sql {
 
+class BatchCase;
+
 class BatchFilter {
  public:
   // A null condition is true.
@@ -23,19 +25,25 @@ class BatchFilter {
   // Returns the rows for which the condition is true, in order. Each part of an AND sees only the
   // rows that passed those before it, which row-level security relies on.
   SqlResult<RowBatch> Apply(RowBatch rows);
+  // Says that the order of evaluation can have no effect, also where there are sub-selects.
+  void AllowAnyOrder() { any_order_ = true; }
 
  private:
   struct Part {
     const Expr* expr = nullptr;
     std::unique_ptr<Program> program;
+    std::vector<BatchFilter> arms;  // of an OR that has no program
   };
 
   void AddParts(const Expr& expr);
+  SqlResult<RowBatch> KeepAny(std::vector<BatchFilter>* arms, RowBatch rows);
   SqlResult<RowBatch> Keep(const Expr& expr, Program* program, RowBatch rows);
 
   const Expr* const condition_;
   EvalContext& context_;
-  const PaceCheck pace_;
+  PaceCheck pace_;
+  bool any_order_ = false;
+  size_t depth_ = 0;  // the number of ORs that it is an arm of
   bool compiled_ = false;
   std::vector<Part> parts_;  // empty: row by row
   std::vector<const Datum*> passed_;
@@ -51,6 +59,8 @@ class BatchProjection {
   };
 
   BatchProjection(std::vector<Column> columns, EvalContext* context, PaceCheck pace);
+  BatchProjection(BatchProjection&& other) noexcept;
+  ~BatchProjection();
   static std::vector<Column> ColumnsOf(const std::vector<ExprPtr>& exprs);
 
   // Returns the projections of the first rows, and removes those from *rows: all of them, unless
@@ -63,13 +73,14 @@ class BatchProjection {
   SqlStatus ApplyToColumn(size_t column, RowBatch rows);
   SqlStatus Evaluate(size_t column, const Datum* row, Datum* projected);
 
-  const std::vector<Column> columns_;
+  std::vector<Column> columns_;
   EvalContext& context_;
-  const PaceCheck pace_;
+  PaceCheck pace_;
   BatchBuffer buffer_;
   bool compiled_ = false;
   bool by_column_ = false;
   std::vector<std::unique_ptr<Program>> programs_;  // for each column; may be null
+  std::vector<std::unique_ptr<BatchCase>> cases_;   // likewise
 };
 
 }  // namespace borealis::sql

@@ -6,6 +6,7 @@
 #include "common/sql/batch/program.h"
 #include "common/sql/batch/value_order.h"
 #include "common/sql/functions.h"
+#include "common/sql/io.h"
 #include "common/sql/numbers/small_numeric.h"
 
 namespace borealis::sql {
@@ -93,8 +94,10 @@ bool CompareTexts(const Step& step, RowBatch rows, const EvalContext& context, R
     if (out->nulls[i]) continue;
     const std::string_view x = padded ? WithoutBlanks(a.string_value()) : a.string_value();
     const std::string_view y = padded ? WithoutBlanks(b.string_value()) : b.string_value();
-    const bool packs = equality && x.size() < 8 && y.size() < 8;
-    const int order = packs ? PackShortText(x) != PackShortText(y) : x.compare(y);
+    const int order = !equality              ? x.compare(y)
+                      : x.size() != y.size() ? 1
+                      : x.size() < 8         ? PackShortText(x) != PackShortText(y)
+                                             : x.compare(y);
     out->values[i] = HoldsForOrder(step.op, order<0, order> 0);
   }
   return true;
@@ -257,6 +260,13 @@ bool RunStep(const Step& step, RowBatch rows, const EvalContext& context, const 
       for (size_t i = 0; i < count; ++i) out->values[i] = (a.values[i] != 0) != negated;
       std::fill_n(out->nulls, count, false);
       return true;
+    case StepKind::kPredicate:
+      return step.predicate->Run(rows, out);
+    case StepKind::kDateToTimestamp:
+      return ForEachPair(count, a, a, out, [](int64_t days, int64_t, int64_t* micros) {
+        return __builtin_mul_overflow(days, kMicrosPerDay, micros) || days < kDateMin ||
+               *micros > kTimestampMax;
+      });
     case StepKind::kCompareText:
       return CompareTexts(step, rows, context, out);
     case StepKind::kCompare:

@@ -40,6 +40,12 @@ char OrdersOfOperator(std::string_view op) {
   return op == "=" ? 2 : 0;
 }
 
+bool ComparesDateWithTimestamp(const Function& f) {
+  return f.args.size() == 2 && OrdersOfOperator(f.op) != 0 &&
+         ((f.args[0] == oid::kDate && f.args[1] == oid::kTimestamp) ||
+          (f.args[0] == oid::kTimestamp && f.args[1] == oid::kDate));
+}
+
 // Returns the step, without its operands, for a built-in operator with two arguments.
 std::optional<Step> StepOfOperator(const Expr& call) {
   const Function& f = *call.function;
@@ -47,6 +53,7 @@ std::optional<Step> StepOfOperator(const Expr& call) {
   const TypeOid both = f.args[0] == f.args[1] ? f.args[0] : 0;
   Step step{.kind = StepKind::kCompare, .expr = &call, .op = OrdersOfOperator(f.op)};
   if (integers || (f.fast >= kFastIntEq && f.fast <= kFastIntGe)) step.operands = DatumKind::kInt;
+  if (step.op != 0 && ComparesDateWithTimestamp(f)) step.operands = DatumKind::kInt;
   if (both == oid::kFloat8) step.operands = DatumKind::kDouble;
   if (both == oid::kNumeric) step.operands = DatumKind::kNumeric;
   if (step.op != 0 && (both == oid::kText || both == oid::kBpchar)) {
@@ -81,7 +88,10 @@ bool IsRepeatable(const Expr& expr) {
 
 std::unique_ptr<Program> Program::Compile(const Expr& expr) {
   size_t nodes = 0;
-  Visit(expr, [&nodes](const Expr&) { return ++nodes <= kProgramNodesMax; });
+  Visit(expr, [&nodes](const Expr& node) {
+    // A list is one step, whatever it holds.
+    return ++nodes <= kProgramNodesMax && node.kind != ExprKind::kInList;
+  });
   if (nodes > kProgramNodesMax) return nullptr;
   auto program = std::make_unique<Program>();
   if (!program->Add(expr, true) || program->steps_.back().kind == StepKind::kByRow) return nullptr;
@@ -110,6 +120,11 @@ std::optional<size_t> Program::Add(const Expr& wrapped, bool by_row) {
 }
 
 std::optional<size_t> Program::AddTyped(const Expr& expr, bool by_row) {
+  if (std::unique_ptr<ColumnPredicate> predicate = ColumnPredicate::Of(expr)) {
+    predicates_.push_back(std::move(predicate));
+    return Push(
+        {.kind = StepKind::kPredicate, .expr = &expr, .predicate = predicates_.back().get()});
+  }
   if (expr.kind == ExprKind::kCall) return AddCall(expr, by_row);
   if (expr.kind == ExprKind::kCase) return AddCase(expr, 0);
   if (expr.kind == ExprKind::kIsNull) {
@@ -149,7 +164,10 @@ std::optional<size_t> Program::AddCall(const Expr& expr, bool by_row) {
   for (size_t i = 0; step->kind != StepKind::kCompareText && i < expr.args.size(); ++i) {
     const std::optional<size_t> operand = Add(*expr.args[i], by_row);
     if (!operand || RegisterKind(expr.args[i]->type) != step->operands) return {};
-    (i == 0 ? step->left : step->right) = *operand;
+    const bool widens = f.args[i] == oid::kDate && ComparesDateWithTimestamp(f);
+    (i == 0 ? step->left : step->right) =
+        widens ? Push({.kind = StepKind::kDateToTimestamp, .expr = &expr, .left = *operand})
+               : *operand;
   }
   return Push(*step);
 }

@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include "common/sql/batch/column_predicate.h"
 #include "common/sql/batch/row_batch.h"
 #include "common/sql/expr.h"
 
@@ -26,14 +27,16 @@ struct Register {
 
 enum class StepKind : uint8_t {
   kColumn,
-  kScalar,  // a constant or parameter
-  kByRow,   // through EvalInto()
-  kIsNull,  // of a column
+  kScalar,     // a constant or parameter
+  kByRow,      // through EvalInto()
+  kIsNull,     // of a column
+  kPredicate,  // a ColumnPredicate
   kCompareText,
   kCompare,
   kArithmetic,
   kIntToNumeric,
   kIntToDouble,
+  kDateToTimestamp,
   kAnd,
   kOr,
   kNot,
@@ -48,6 +51,7 @@ struct Step {
   // Of a comparison, the orders for which it holds: 1 less, 2 equal, 4 greater. Else the operator.
   char op = 0;
   size_t left = 0, right = 0, condition = 0;  // earlier steps
+  const ColumnPredicate* predicate = nullptr;
 };
 
 // Belongs to one operator. Borrows the expression.
@@ -75,6 +79,7 @@ class Program {
                            const PaceCheck& pace, Register* out);
 
   std::vector<Step> steps_;
+  std::vector<std::unique_ptr<ColumnPredicate>> predicates_;
   DatumKind result_ = DatumKind::kNull;
   std::unique_ptr<Register[]> registers_;  // one for each step
   int failures_ = 0;                       // batches in a row that it gave up

@@ -2,6 +2,7 @@
 // need no look-up of the type.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <string_view>
 
@@ -20,6 +21,12 @@ inline uint64_t MixBits(uint64_t bits) {
 
 // Returns a char(n) without its padding.
 inline std::string_view WithoutBlanks(std::string_view text) {
+  constexpr uint64_t kEightBlanks = 0x2020202020202020ull;
+  for (; text.size() >= 8; text.remove_suffix(8)) {
+    const uint64_t others = GetU64(text.data() + text.size() - 8) ^ kEightBlanks;
+    if (others != 0)
+      return {text.data(), text.size() - static_cast<size_t>(std::countl_zero(others)) / 8};
+  }
   while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
   return text;
 }
@@ -74,7 +81,7 @@ class ValueOrder {
     return digest ^ GetU64(text.data() + text.size() - 8);
   }
 
- private:
+  // Returns whether the value is a string that is ordered by the bytes of TextOf().
   bool IsPlainText(const Datum& value) const {
     return bytewise_ && value.kind() == DatumKind::kString;
   }
@@ -82,6 +89,7 @@ class ValueOrder {
     return padded_ ? WithoutBlanks(value.string_value()) : value.string_value();
   }
 
+ private:
   Type type_;
   bool bytewise_ = false;
   bool padded_ = false;
