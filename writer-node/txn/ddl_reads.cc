@@ -23,11 +23,20 @@ bool IsUserKey(ByteView key) {
          static_cast<uint8_t>(key[0]) == static_cast<uint8_t>(wire::Keyspace::kUser);
 }
 
+// A join notes a range for each look-up, and a short list keeps that cheap. Joining ranges only
+// widens what a later change of the table's definition conflicts with.
+ReadSet::Limits FetchedLimits(ReadSet::Limits limits) {
+  constexpr size_t kFetchedRangesMax = 128;
+  limits.ranges_max = std::min(limits.ranges_max, kFetchedRangesMax);
+  return limits;
+}
+
 }  // namespace
 
 void Txn::NoteRead(ByteView key) {
   if (!IsUserKey(key) || key.size() > wire::kKeyBytesMax) return;
-  statement_fetched_.Add(key, wire::KeyAfter(key), snapshot_.value(), options_.reads_max);
+  statement_fetched_.Add(key, wire::KeyAfter(key), snapshot_.value(),
+                         FetchedLimits(options_.reads_max));
 }
 
 void Txn::NoteRead(ByteView start, ByteView end) {
@@ -39,7 +48,7 @@ void Txn::NoteRead(ByteView start, ByteView end) {
                          ? wire::KeyAfter(end.substr(0, wire::kKeyBytesMax))
                          : Bytes(end);
   statement_fetched_.Add(start.substr(0, wire::kKeyBytesMax), last, snapshot_.value(),
-                         options_.reads_max);
+                         FetchedLimits(options_.reads_max));
 }
 
 Status Txn::GuardRange(ByteView start, ByteView end) {

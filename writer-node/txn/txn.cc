@@ -16,7 +16,7 @@ constexpr size_t kMergedRowsMax = 8192;
 constexpr size_t kMergedBytesMax = 4u << 20;  // of own values in a page
 constexpr size_t kKeysAtOnce = 4096;          // of one request
 // So many keys of one index are noted for DDL as one range, as they would soon be anyway.
-constexpr size_t kKeysNotedAsRange = 512;
+constexpr size_t kKeysNotedAsRange = 128;
 // A row is never cut: everybody's commits wait while one travels, and members take no request of
 // more than wire::kRequestBytesMax.
 constexpr size_t kRowBytesMax = 64u << 20;
@@ -240,21 +240,23 @@ Result<std::vector<std::optional<Bytes>>> Txn::GetSome(std::span<const Bytes> ke
                                                        ReadRecord record) {
   keys = keys.first(std::min(keys.size(), kKeysAtOnce));
   RETURN_IF_ERROR(EnsureSnapshotFor(keys));
+  const bool merges = buffer_->has_writes();
   std::vector<std::optional<Bytes>> out;
-  out.reserve(keys.size());
+  out.reserve(merges ? keys.size() : 0);
   std::vector<size_t> positions;  // in `out`, of the keys that this transaction has not written
-  std::vector<Bytes> missing;
-  for (size_t own_bytes = 0; out.size() < keys.size() && own_bytes < kMergedBytesMax;) {
+  std::vector<Bytes> unwritten;
+  for (size_t own_bytes = 0; merges && out.size() < keys.size() && own_bytes < kMergedBytesMax;) {
     const Bytes& key = keys[out.size()];
     const KeyAccess own = buffer_->Find(key);
     if (!own.written()) {
       positions.push_back(out.size());
-      missing.push_back(key);
+      unwritten.push_back(key);
     }
     own_bytes += own.value.size();
     out.push_back(ValueOf(own));
   }
   RETURN_IF_ERROR(buffer_->status());
+  const std::span<const Bytes> missing = merges ? std::span<const Bytes>(unwritten) : keys;
   std::vector<std::optional<Bytes>> stored;
   if (!missing.empty()) {
     ASSIGN_OR_RETURN(stored, manager_->reader_->MultiGet(snapshot_, missing));
@@ -271,8 +273,9 @@ Result<std::vector<std::optional<Bytes>>> Txn::GetSome(std::span<const Bytes> ke
   for (size_t i = 0; i < stored.size(); ++i) {
     if (!noted) NoteRead(missing[i]);
     if (record == ReadRecord::kFetched) RETURN_IF_ERROR(RecordRead(missing[i]));
-    out[positions[i]] = std::move(stored[i]);
+    if (merges) out[positions[i]] = std::move(stored[i]);
   }
+  if (!merges) return stored;
   if (stored.size() < missing.size()) out.resize(positions[stored.size()]);
   return out;
 }
