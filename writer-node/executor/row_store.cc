@@ -7,6 +7,7 @@
 #include "common/env/give_way.h"
 #include "common/sql/long_work.h"
 #include "common/sql/row.h"
+#include "common/sql/row_format.h"
 
 namespace borealis::executor {
 namespace {
@@ -14,6 +15,53 @@ namespace {
 // Leaves room for the last row, the offsets and the doubling of the buffer.
 constexpr size_t kFullPageBytes = kSpillPageBytes * 3 / 8;
 static_assert(kFullPageBytes <= UINT16_MAX);
+
+constexpr size_t kShortValueBytes = 64;
+
+// Writes what EncodeDatum() would for NULL, an integer, or a short string or numeric: at most
+// kShortValueBytes + 2 bytes. Returns the end, or null for any other value.
+char* WriteShortValue(const sql::Datum& value, char* out) {
+  namespace format = sql::row_format;
+  const sql::DatumKind kind = value.kind();
+  if (kind == sql::DatumKind::kNull) {
+    *out++ = format::kFormNull;
+    return out;
+  }
+  if (kind == sql::DatumKind::kInt) {
+    *out++ = format::kFormInt;
+    uint64_t bits = format::ZigZag(value.int_value());
+    for (; bits >= 0x80; bits >>= 7) *out++ = static_cast<char>(bits | 0x80);
+    *out++ = static_cast<char>(bits);
+    return out;
+  }
+  const bool is_string = kind == sql::DatumKind::kString;
+  if (!is_string && kind != sql::DatumKind::kNumeric) return nullptr;
+  const ByteView bytes = is_string ? value.string_value() : value.encoded_numeric();
+  if (bytes.size() > kShortValueBytes) return nullptr;
+  *out++ = is_string ? format::kFormString : format::kFormNumeric;
+  *out++ = static_cast<char>(bytes.size());
+  return std::copy(bytes.begin(), bytes.end(), out);
+}
+
+// Reads what that writes, and advances. Returns false, and stays, for any other bytes.
+bool ReadShortValue(const char** at, const char* end, sql::Datum* out) {
+  namespace format = sql::row_format;
+  if (*at == end) return false;
+  const auto form = static_cast<uint8_t>(**at);
+  const char* next = *at + 1;
+  const sql::DatumKind kind = form == format::kFormInt       ? sql::DatumKind::kInt
+                              : form == format::kFormString  ? sql::DatumKind::kString
+                              : form == format::kFormNumeric ? sql::DatumKind::kNumeric
+                                                             : sql::DatumKind::kNull;
+  if (form == format::kFormNull) {
+    out->SetNull();
+  } else if (kind == sql::DatumKind::kNull ||
+             !format::ReadValueAt<false>(form, kind, &next, end, nullptr, out)) {
+    return false;
+  }
+  *at = next;
+  return true;
+}
 
 }  // namespace
 
@@ -25,7 +73,17 @@ size_t MemoryOf(const sql::Row& row) {
 
 void SerializeRow(std::span<const sql::Datum> row, Bytes* out) {
   PutVarint(out, row.size());
-  for (const sql::Datum& value : row) sql::EncodeDatum(value, out);
+  // Appending byte by byte would take most of the time of a spilling operator.
+  char buffer[8 * kShortValueBytes];
+  char* end = buffer;
+  for (const sql::Datum& value : row) {
+    char* const after = WriteShortValue(value, end);
+    if (after != nullptr) end = after;
+    if (after != nullptr && end + kShortValueBytes + 2 <= std::end(buffer)) continue;
+    out->append(buffer, static_cast<size_t>(std::exchange(end, buffer) - buffer));
+    if (after == nullptr) sql::EncodeDatum(value, out);
+  }
+  out->append(buffer, static_cast<size_t>(end - buffer));
 }
 
 // Values may share their bytes, so a row can take far more room here than it did in memory.
@@ -45,7 +103,16 @@ sql::SqlStatus SerializeWithinBudget(std::span<const sql::Datum> row, Bytes* out
 sql::SqlStatus DeserializeRow(ByteReader* in, sql::Row* row) {
   const uint64_t values = in->Varint();
   row->resize(std::min<uint64_t>(values, in->left()));
-  for (sql::Datum& value : *row) SQL_RETURN_IF_BASE_ERROR(sql::DecodeDatum(in, &value));
+  const ByteView rest = ByteReader(*in).Take(in->left());
+  const char* at = rest.data();
+  const char* const end = at + rest.size();
+  for (sql::Datum& value : *row) {
+    if (ReadShortValue(&at, end, &value)) continue;
+    ByteReader other(ByteView(at, static_cast<size_t>(end - at)));
+    SQL_RETURN_IF_BASE_ERROR(sql::DecodeDatum(&other, &value));
+    at = end - other.left();
+  }
+  in->Take(static_cast<size_t>(at - rest.data()));
   return {};
 }
 

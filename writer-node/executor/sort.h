@@ -27,6 +27,9 @@ class RowLess {
   }
   int Compare(const Row& a, const Row& b) const { return Compare(a.data(), b.data()); }
   bool operator()(const Row& a, const Row& b) const { return Compare(a, b) < 0; }
+  // Returns a number such that of two rows with different numbers, the lesser has the lesser one;
+  // none if the row has no such number.
+  std::optional<uint64_t> PrefixOf(const Row& row) const;
 
  private:
   struct Key {
