@@ -50,7 +50,7 @@ class AggregateOp final : public Operator, private PartialGroupSink {
   }
 
   SqlResult<bool> Next(Row* row) override {
-    while (set_ == sets_.size() || sets_[set_].finished == sets_[set_].size) {
+    while (set_ == sets_.size() || !SeekWantedGroup()) {
       if (set_ < sets_.size()) {
         ++set_;
       } else if (input_.NextBatch()) {
@@ -69,6 +69,17 @@ class AggregateOp final : public Operator, private PartialGroupSink {
       row->push_back(std::move(value));
     }
     AppendGroupingMasks(node_, node_.sets[set_], row);
+    return true;
+  }
+
+  bool OfferFilter(const PushedFilter& filter) override {
+    const auto sorts = [](const PreparedCall& call) { return call.sorted != nullptr; };
+    if (sets_.size() != 1 || std::ranges::any_of(calls_, sorts)) return false;
+    const auto key = std::ranges::find(node_.sets[0], filter.slot);
+    if (key == node_.sets[0].end()) return false;
+    const std::optional<size_t> slot = SlotOfPlainColumn(*node_.keys[filter.slot]);
+    if (!slot || !child_->OfferFilter(filter.At(*slot))) return false;
+    filters_.push_back(filter.At(static_cast<size_t>(key - node_.sets[0].begin())));
     return true;
   }
 
@@ -92,6 +103,19 @@ class AggregateOp final : public Operator, private PartialGroupSink {
   }
   CallState& CallOf(size_t set, uint32_t position, size_t call) {
     return sets_[set].calls[position * calls_.size() + call];
+  }
+
+  // Returns whether the current set has a further group. One that a filter rejects may lack some of
+  // its rows, so nobody must see it.
+  bool SeekWantedGroup() {
+    Groups& groups = sets_[set_];
+    const auto accepts = [&groups](const PushedFilter& filter) {
+      return filter.keys->filter.MayMatch(groups.positions.key(groups.finished)[filter.slot]);
+    };
+    while (groups.finished < groups.size && !std::ranges::all_of(filters_, accepts)) {
+      ++groups.finished;
+    }
+    return groups.finished < groups.size;
   }
 
   // Sets the row to all keys of the node, for a group of the current set.
@@ -261,6 +285,7 @@ class AggregateOp final : public Operator, private PartialGroupSink {
   std::optional<sql::BatchProjection> values_;  // the keys, then the values of each call
   size_t width_ = 0;                            // of its rows
   std::vector<Groups> sets_;
+  std::vector<PushedFilter> filters_;  // their slots are positions in the one set
   MemoryAccount memory_;
   Row probe_, partial_, deferred_;
   std::vector<sql::KeyTable::Hash> hashes_;  // of the rows that Locate() has at hand

@@ -94,31 +94,53 @@ bool BatchedInput::NextBatch() {
 SqlStatus DuplicateFilter::Open(Operator* source) {
   ClearKeys(&seen_);
   memory_.ReleaseAll();
+  new_rows_.clear();
+  taken_ = 0;
   return input_.Open(source);
 }
 
-SqlResult<bool> DuplicateFilter::Next(Row* row) {
-  for (;;) {
-    SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(row));
-    if (!more) {
-      ClearKeys(&seen_);
-      memory_.ReleaseAll();
-      if (input_.NextBatch()) continue;
-      return false;
-    }
-    key_.clear();
-    for (int slot : slots_) key_.push_back((*row)[static_cast<size_t>(slot)]);
-    const Row& key = slots_.empty() ? *row : key_;
-    const sql::KeyTable::Hash hash = seen_.HashOf(key.data());
-    if (seen_.Find(key.data(), hash) != sql::KeyTable::kAbsent) continue;
+SqlResult<bool> DuplicateFilter::Next(Row* row, bool many) {
+  if (taken_ == new_rows_.size()) {
+    SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, NextRows(many));
+    if (rows.empty()) return false;
+    taken_ = 0;
+  }
+  const Datum* const values = new_rows_[taken_++];
+  row->assign(values, values + width_);
+  return true;
+}
+
+SqlResult<sql::RowBatch> DuplicateFilter::NextRows(bool many) {
+  while (taken_ == new_rows_.size()) {
+    new_rows_.clear();
+    taken_ = 0;
+    SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, many ? input_.NextRows() : input_.NextRow());
+    SQL_RETURN_IF_ERROR(KeepNew(rows));
+    if (!rows.empty()) continue;
+    ClearKeys(&seen_);
+    memory_.ReleaseAll();
+    if (!input_.NextBatch()) break;
+  }
+  return sql::RowBatch(new_rows_).subspan(std::exchange(taken_, new_rows_.size()));
+}
+
+SqlStatus DuplicateFilter::KeepNew(sql::RowBatch rows) {
+  keys_.Reserve(1);
+  for (const Datum* row : rows) {
+    for (size_t i = 0; i < slots_.size(); ++i) keys_.row(0)[i].Alias(row[slots_[i]]);
+    const Datum* const key = slots_.empty() ? row : keys_.row(0);
+    const sql::KeyTable::Hash hash = seen_.HashOf(key);
+    if (seen_.Find(key, hash) != sql::KeyTable::kAbsent) continue;
     if (input_.IsFull(memory_.bytes())) {
-      SQL_RETURN_IF_ERROR(input_.Defer(hash.partition_bits(), *row));
+      SQL_RETURN_IF_ERROR(input_.Defer(hash.partition_bits(), {row, width_}));
       continue;
     }
-    seen_.Add(key.data(), hash);
-    SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(key) + sql::KeyTable::kEntryBytes));
-    return true;
+    seen_.Add(key, hash);
+    SQL_RETURN_IF_ERROR(
+        memory_.Charge(sql::BytesOfValues(key, seen_.width()) + sql::KeyTable::kEntryBytes));
+    new_rows_.push_back(row);
   }
+  return {};
 }
 
 }  // namespace borealis::executor

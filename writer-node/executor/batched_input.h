@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "common/sql/batch/batch_eval.h"
 #include "common/sql/batch/key_table.h"
 #include "writer-node/executor/split_rows.h"
 
@@ -17,6 +18,13 @@ inline constexpr size_t kHashMemoryFactor = 2;
 // Returns the check that lets other sessions run, and ends a cancelled statement.
 inline sql::PaceCheck PaceOf(ExecState* state) {
   return [state] { return state->CheckCancel(); };
+}
+
+// Returns the filter of an operator's condition, which may be null.
+inline sql::BatchFilter FilterOf(ExecState* state, const sql::Expr* condition) {
+  sql::BatchFilter filter(condition, &state->eval, PaceOf(state));
+  if (state->allows_batches()) filter.AllowAnyOrder();
+  return filter;
 }
 
 // These free the memory in slices, so that the loop is not held up.
@@ -73,19 +81,33 @@ class BatchedInput {
 // Passes on the first row of each key.
 class DuplicateFilter {
  public:
-  // `slots` are the key's, with these types; empty means the whole row.
-  DuplicateFilter(ExecState* state, std::vector<int> slots, const std::vector<sql::Type>& types)
-      : slots_(std::move(slots)), seen_(types), input_(state), memory_(state) {}
+  // `slots` are the key's, of these columns; empty means the whole row.
+  DuplicateFilter(ExecState* state, const std::vector<planner::OutputColumn>& columns,
+                  const std::vector<int>& slots)
+      : width_(columns.size()),
+        slots_(slots),
+        seen_(TypesOf(columns, slots)),
+        input_(state),
+        memory_(state),
+        keys_(slots.size()) {}
 
   SqlStatus Open(Operator* source);
-  SqlResult<bool> Next(Row* row);
+  // Returns the next rows, and none at the end. With `many` the source is read in batches.
+  SqlResult<sql::RowBatch> NextRows(bool many);
+  // Returns one of those at a time.
+  SqlResult<bool> Next(Row* row, bool many);
 
  private:
+  SqlStatus KeepNew(sql::RowBatch rows);
+
+  const size_t width_;
   const std::vector<int> slots_;
   sql::KeyTable seen_;
   BatchedInput input_;
   MemoryAccount memory_;
-  Row key_;
+  sql::BatchBuffer keys_;
+  std::vector<const Datum*> new_rows_;
+  size_t taken_ = 0;  // so many of them
 };
 
 }  // namespace borealis::executor

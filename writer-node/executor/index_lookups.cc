@@ -70,7 +70,6 @@ SqlResult<size_t> IndexLookups::WalkRange(size_t left, std::vector<JoinPair>* pa
     walked_row_.resize(node_.table->columns.size());
   }
   if (std::exchange(walked_left_, left) != left) {
-    SQL_RETURN_IF_ERROR(NoteManyReads(1));
     walker_->Start(keys_[left], wire::PrefixEnd(keys_[left]), false);
   }
   SQL_ASSIGN_OR_RETURN(const bool more, walker_->NextInto(walked_row_.data(), true));
@@ -108,20 +107,6 @@ SqlStatus IndexLookups::Load(size_t from) {
   return found_.size() >= 16 ? state_->CheckCancelNow() : SqlStatus();
 }
 
-// A transaction notes each range that it fetches, in case it alters the table later. One note for
-// the whole index makes all further ones cheap, and only widens what such DDL conflicts with.
-SqlStatus IndexLookups::NoteManyReads(size_t reads) {
-  constexpr size_t kManyReads = 256;
-  const size_t before = std::exchange(reads_, reads_ + reads);
-  if (before >= kManyReads || reads_ < kManyReads) return {};
-  txn::Txn& txn = state_->txn();
-  if (txn.RecordsReads() || !txn.has_snapshot()) return {};
-  for (const ByteView prefix : {index_.prefix(), reader_.codec().primary().prefix()}) {
-    SQL_RETURN_IF_ERROR(state_->TxnError(txn.NoteRangeRead(prefix, wire::PrefixEnd(prefix))));
-  }
-  return {};
-}
-
 SqlStatus IndexLookups::ScanRanges(size_t from) {
   constexpr uint32_t kPageRows = 1024, kRowsToFindMatch = 8;
   const bool first_row_decides = stops_at_match_ && !node_.filter && !node_.condition;
@@ -156,7 +141,7 @@ SqlStatus IndexLookups::ScanRanges(size_t from) {
     spec_.rows_max = std::min(spec_.rows_max * 4, kPageRows);
     if (stops_at_match_) break;
   }
-  return NoteManyReads(scanned_ - from);
+  return {};
 }
 
 SqlStatus IndexLookups::TakePage() {

@@ -37,7 +37,6 @@ class IndexLookups {
   SqlStatus ScanRanges(size_t from);
   SqlStatus TakePage();
   SqlStatus FetchRows();
-  SqlStatus NoteManyReads(size_t reads);
 
   ExecState* const state_;
   const planner::LookupJoin& node_;
@@ -49,7 +48,6 @@ class IndexLookups {
   const IndexKeys index_keys_;
   RowSelector selector_;
   std::vector<Bytes> keys_;  // one for each left row; empty if it can match nothing
-  size_t reads_ = 0;
 
   // Reading one row at a time.
   bool walks_ = false;

@@ -12,22 +12,23 @@ namespace {
 class MaterializeOp final : public Operator {
  public:
   MaterializeOp(ExecState* state, const planner::Materialize& node)
-      : state_(state), node_(node), rows_(state, *node.child), reader_(rows_.rows().NewReader()) {}
+      : state_(state), node_(node), rows_(state, *node.child), cursor_(&rows_) {}
 
   SqlStatus Open() override {
-    position_ = 0;
+    cursor_.Rewind();
     if (params_.Changed(*state_, node_.params)) rows_.Reset();
     return {};
   }
-  SqlResult<bool> Next(Row* row) override { return rows_.Get(position_++, &reader_, row); }
+  SqlResult<bool> Next(Row* row) override { return cursor_.Next(row); }
+  bool YieldsBatches() const override { return state_->allows_batches(); }
+  SqlResult<sql::RowBatch> NextBatch() override { return cursor_.NextBatch(); }
 
  private:
   ExecState* const state_;
   const planner::Materialize& node_;
   LazyRows rows_;
-  RowStore::Reader reader_;
+  LazyRowsCursor cursor_;
   ChangeDetector params_;
-  size_t position_ = 0;
 };
 
 // Scans the first time, which may be the only one, and whenever the table would be too large.
@@ -102,15 +103,12 @@ class HashIndexOp final : public Operator {
 class CteScanOp final : public Operator {
  public:
   CteScanOp(ExecState* state, const planner::CteScan& node)
-      : state_(state),
-        node_(node),
-        cte_(state->cte(node.cte)),
-        reader_(cte_.rows.rows().NewReader()) {}
+      : state_(state), node_(node), cte_(state->cte(node.cte)), cursor_(&cte_.rows) {}
 
   // The bindings are columns of queries outside the one that has the WITH, so they cannot change
   // while another scan of the same rows is under way.
   SqlStatus Open() override {
-    position_ = 0;
+    cursor_.Rewind();
     if (node_.bindings.empty()) return {};
     SQL_RETURN_IF_ERROR(state_->Bind(node_.bindings, nullptr));
     std::vector<int> params;
@@ -119,14 +117,15 @@ class CteScanOp final : public Operator {
     if (cte_.bindings.Changed(*state_, params)) cte_.rows.Reset();
     return {};
   }
-  SqlResult<bool> Next(Row* row) override { return cte_.rows.Get(position_++, &reader_, row); }
+  SqlResult<bool> Next(Row* row) override { return cursor_.Next(row); }
+  bool YieldsBatches() const override { return state_->allows_batches(); }
+  SqlResult<sql::RowBatch> NextBatch() override { return cursor_.NextBatch(); }
 
  private:
   ExecState* const state_;
   const planner::CteScan& node_;
   CteState& cte_;
-  RowStore::Reader reader_;
-  size_t position_ = 0;
+  LazyRowsCursor cursor_;
 };
 
 class FinishWithOp final : public Operator {

@@ -142,7 +142,9 @@ class LookupJoinOp final : public PairJoin {
       SQL_RETURN_IF_ERROR(table_->Charge());
       const size_t allowance = std::min(kHashMemoryFactor * state_->work_memory(),
                                         (state_->free_memory() + table_->bytes()) / 4);
-      if (state_->ShouldSpill(table_->bytes(), allowance)) return false;
+      if (table_->bytes() > allowance || state_->ShouldSpill(table_->bytes(), allowance)) {
+        return false;
+      }
     }
     SQL_RETURN_IF_ERROR(table_->Finish());
     return true;

@@ -22,6 +22,8 @@ OperatorPtr MakeOperator(ExecState* state, const planner::Project& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::Limit& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::Distinct& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::LockRows& node);
+// Wraps an operator with the node's columns, so that it yields each row once.
+OperatorPtr WithoutDuplicates(ExecState* state, OperatorPtr inner, const planner::PlanNode& node);
 
 // sort.cc, incremental_sort.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::Sort& node);

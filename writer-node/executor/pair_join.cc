@@ -165,7 +165,7 @@ SqlStatus PairJoin::KeepPassingPairs(bool many) {
     SQL_ASSIGN_OR_RETURN(const bool passes, Passes(pairs_[i]));
     if (passes) pairs_[kept++] = pairs_[i];
   }
-  if (many && !condition_) condition_.emplace(join_.condition.get(), &state_->eval, PaceOf(state_));
+  if (many && !condition_) condition_.emplace(FilterOf(state_, join_.condition.get()));
   for (size_t first = 0; many && first < pairs_.size(); first += tested_.rows_max()) {
     const size_t count = std::min(pairs_.size() - first, tested_.rows_max());
     Joined joined[sql::kBatchRowsMax];

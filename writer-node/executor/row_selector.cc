@@ -32,7 +32,7 @@ RowSelector::RowSelector(const RowReader* reader, const IndexKeys* entries,
     : reader_(reader),
       entries_(entries),
       condition_(reader->state()->ConditionToTest(condition)),
-      filter_(condition_, &reader->state()->eval, PaceOf(reader->state())),
+      filter_(FilterOf(reader->state(), condition_)),
       rows_(reader->access().table->columns.size()) {}
 
 void RowSelector::PrepareDecoders() {

@@ -30,6 +30,10 @@ class RowStore {
   sql::SqlStatus Append(sql::Row row);
   void Clear();
   size_t size() const { return kept_.size() + written_rows_ + last_offsets_.size(); }
+  // Returns a row that is in memory, or else null. Its values stay in place until Clear().
+  const sql::Row* InMemory(size_t index) const {
+    return index < kept_.size() ? &kept_[index] : nullptr;
+  }
   size_t memory_bytes() const { return kept_bytes_ + last_page_.size(); }
   uint64_t file_bytes() const { return pages_.empty() ? 0 : pages_.back().end; }
 

@@ -58,19 +58,6 @@ class AppendOp final : public Operator {
   bool on_right_ = false;
 };
 
-class UnionOp final : public Operator {
- public:
-  UnionOp(ExecState* state, const planner::SetOp& node)
-      : both_(state, node), filter_(state, {}, TypesOf(node.columns)) {}
-
-  SqlStatus Open() override { return filter_.Open(&both_); }
-  SqlResult<bool> Next(Row* row) override { return filter_.Next(row); }
-
- private:
-  AppendOp both_;
-  DuplicateFilter filter_;
-};
-
 // Counts each row of the left side on both sides, then gives it as often as the operation says.
 class CountingSetOp final : public Operator {
  public:
@@ -114,24 +101,31 @@ class CountingSetOp final : public Operator {
   SqlStatus CountBatch() {
     counts_.clear();
     memory_.ReleaseAll();
-    for (Row row;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, input_.Next(&row));
-      if (!more) break;
-      const bool right = input_.is_first() ? both_.on_right() : row.back().bool_value();
-      row.resize(node_.columns.size());
-      if (const auto found = counts_.find(row); found != counts_.end()) {
-        ++(right ? found->second.right : found->second.left);
-      } else if (input_.IsFull(memory_.bytes())) {
-        const size_t hash = hash_(row);
-        row.push_back(Datum::Bool(right));
-        SQL_RETURN_IF_ERROR(input_.Defer(hash, row));
-      } else if (!right) {
-        SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(row) + kHashEntryBytes));
-        counts_.emplace(row, Sides{1, 0});
-      }
+    for (;;) {
+      SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, input_.NextRows());
+      if (rows.empty()) break;
+      for (const Datum* values : rows) SQL_RETURN_IF_ERROR(Count(values));
     }
     next_ = counts_.begin();
     given_ = 0;
+    return {};
+  }
+
+  // The rows that the source returns together are of one side.
+  SqlStatus Count(const Datum* values) {
+    const size_t width = node_.columns.size();
+    const bool right = input_.is_first() ? both_.on_right() : values[width].bool_value();
+    row_.assign(values, values + width);
+    if (const auto found = counts_.find(row_); found != counts_.end()) {
+      ++(right ? found->second.right : found->second.left);
+    } else if (input_.IsFull(memory_.bytes())) {
+      const size_t hash = hash_(row_);
+      row_.push_back(Datum::Bool(right));
+      return input_.Defer(hash, row_);
+    } else if (!right) {
+      SQL_RETURN_IF_ERROR(memory_.Charge(MemoryOf(row_) + kHashEntryBytes));
+      counts_.emplace(row_, Sides{1, 0});
+    }
     return {};
   }
 
@@ -151,6 +145,7 @@ class CountingSetOp final : public Operator {
   const RowHash hash_;
   RowMap<Sides> counts_;
   MemoryAccount memory_;
+  Row row_;
   RowMap<Sides>::iterator next_;
   uint64_t given_ = 0;  // of that row
 };
@@ -161,7 +156,7 @@ OperatorPtr MakeOperator(ExecState* state, const planner::SetOp& node) {
   if (node.op != parser::SetOp::kUnion) return std::make_unique<CountingSetOp>(state, node);
   if (node.all && !node.order.empty()) return MakeMergeAppend(state, node);
   if (node.all) return std::make_unique<AppendOp>(state, node);
-  return std::make_unique<UnionOp>(state, node);
+  return WithoutDuplicates(state, std::make_unique<AppendOp>(state, node), node);
 }
 
 }  // namespace borealis::executor

@@ -15,16 +15,33 @@ void LazyRows::Reset() {
   opened_ = ended_ = false;
 }
 
-SqlResult<bool> LazyRows::Has(size_t index) {
+SqlResult<bool> LazyRows::Has(size_t index, bool many) {
   SQL_RETURN_IF_ERROR(state_->CheckCancel());
   if (index < rows_.size()) return true;
   if (ended_) return false;
-  if (!std::exchange(opened_, true)) SQL_RETURN_IF_ERROR(source_->Open());
-  Row row;
-  SQL_ASSIGN_OR_RETURN(const bool more, source_->Next(&row));
-  ended_ = !more;
-  if (more) SQL_RETURN_IF_ERROR(rows_.Append(std::move(row)));
-  return more;
+  if (!std::exchange(opened_, true)) SQL_RETURN_IF_ERROR(source_.Open());
+  SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, source_.Read(many));
+  ended_ = rows.empty();
+  for (const Datum* row : rows) SQL_RETURN_IF_ERROR(rows_.Append(Row(row, row + width_)));
+  return !ended_;
+}
+
+SqlResult<sql::RowBatch> LazyRowsCursor::NextBatch() {
+  batch_.clear();
+  SQL_RETURN_IF_ERROR(rows_.Has(position_, true).status());
+  const size_t end = std::min(rows_.rows().size(), position_ + sql::kBatchRowsMax);
+  for (size_t read = 0, bytes = 0; position_ < end && bytes < sql::kBatchBytesMax; ++position_) {
+    const Row* row = rows_.rows().InMemory(position_);
+    if (row == nullptr) {
+      if (read == from_disk_.size()) from_disk_.emplace_back();
+      SQL_RETURN_IF_ERROR(reader_.Get(position_, &from_disk_[read]));
+      row = &from_disk_[read++];
+      bytes += MemoryOf(*row);
+      if (bytes >= sql::kBatchBytesMax) from_disk_.resize(read);
+    }
+    batch_.push_back(row->data());
+  }
+  return sql::RowBatch(batch_);
 }
 
 SqlResult<bool> LazyRows::Get(size_t index, RowStore::Reader* reader, Row* row) {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "writer-node/executor/operator_input.h"
 #include "writer-node/executor/row_store.h"
 #include "writer-node/executor/state.h"
 
@@ -42,6 +43,7 @@ class Spool {
     memory_.ReleaseAll();
   }
   size_t size() const { return store_.size(); }
+  const Row* InMemory(size_t index) const { return store_.InMemory(index); }
   SqlStatus ForEachBatch(size_t rows_max, const RowStore::BatchVisitor& visit) const {
     return store_.ForEachBatch(0, size(), rows_max, visit);
   }
@@ -76,22 +78,41 @@ class RowQueue {
 class LazyRows {
  public:
   LazyRows(ExecState* state, const planner::PlanNode& plan)
-      : state_(state), source_(Build(state, plan)), rows_(state) {}
+      : state_(state), width_(plan.columns.size()), source_(state, plan), rows_(state) {}
 
   // Forgets the rows: the plan runs again.
   void Reset();
-  // Returns whether there is a row at `index`. Requires that the one before was asked for.
-  SqlResult<bool> Has(size_t index);
+  // Returns whether there is a row at `index`. Requires that the one before was asked for. With
+  // `many`, missing rows are computed in batches.
+  SqlResult<bool> Has(size_t index, bool many = false);
   // As Has(), and copies the row.
   SqlResult<bool> Get(size_t index, RowStore::Reader* reader, Row* row);
   const Spool& rows() const { return rows_; }
 
  private:
   ExecState* const state_;
-  OperatorPtr source_;
+  const size_t width_;
+  OperatorInput source_;
   Spool rows_;
   bool opened_ = false;
   bool ended_ = false;
+};
+
+// One pass over LazyRows, as the methods of an Operator. Borrows them.
+class LazyRowsCursor {
+ public:
+  explicit LazyRowsCursor(LazyRows* rows) : rows_(*rows), reader_(rows->rows().NewReader()) {}
+
+  void Rewind() { position_ = 0; }
+  SqlResult<bool> Next(Row* row) { return rows_.Get(position_++, &reader_, row); }
+  SqlResult<sql::RowBatch> NextBatch();
+
+ private:
+  LazyRows& rows_;
+  RowStore::Reader reader_;
+  size_t position_ = 0;
+  std::vector<Row> from_disk_;
+  std::vector<const Datum*> batch_;
 };
 
 // Notices when some values are not what they were.

@@ -5,6 +5,7 @@
 
 #include "common/sql/arrays.h"
 #include "common/sql/functions.h"
+#include "writer-node/executor/batched_input.h"
 
 namespace borealis::executor {
 namespace {
@@ -42,9 +43,8 @@ SqlResult<bool> CompareOneRow(const sql::Expr& expr, sql::EvalContext& context, 
 
 }  // namespace
 
-SqlStatus ExecState::SubplanState::Open(const Datum* row, bool one_row) {
+SqlStatus ExecState::SubplanState::Open(bool one_row) {
   SQL_RETURN_IF_ERROR(state_->CheckCancel());
-  SQL_RETURN_IF_ERROR(state_->Bind(subplan_.bindings, row));
   if (root_ == nullptr) {
     root_ = Build(state_, *subplan_.plan);
     if (one_row) root_->ExpectRows(1);
@@ -57,9 +57,10 @@ SqlStatus ExecState::SubplanState::Run(const sql::Expr& expr, sql::EvalContext& 
   const bool any = expr.subplan_kind == sql::SubplanKind::kAny;
   const bool correlated = !subplan_.bindings.empty();
   if (!any && expr.subplan_kind != sql::SubplanKind::kAll) {
-    if (correlated || !value_.has_value()) {
-      SQL_ASSIGN_OR_RETURN(value_, Compute(expr, row));
-      if (!correlated) SQL_RETURN_IF_ERROR(state_->Charge(value_->memory_bytes()));
+    if (correlated) return RunCorrelated(expr, row, out);
+    if (!value_.has_value()) {
+      SQL_ASSIGN_OR_RETURN(value_, Compute(expr));
+      SQL_RETURN_IF_ERROR(state_->Charge(value_->memory_bytes()));
     }
     *out = *value_;
     return {};
@@ -68,7 +69,8 @@ SqlStatus ExecState::SubplanState::Run(const sql::Expr& expr, sql::EvalContext& 
   for (size_t i = 0; i < left.size(); ++i) {
     SQL_RETURN_IF_ERROR(sql::EvalInto(*expr.args[i], context, row, &left[i]));
   }
-  if (correlated) SQL_RETURN_IF_ERROR(Open(row));
+  SQL_RETURN_IF_ERROR(state_->Bind(subplan_.bindings, row));
+  if (correlated) SQL_RETURN_IF_ERROR(Open());
   const bool hashed =
       complete_rows_.has_value() || (!correlated && ComparesByHash(expr, *subplan_.plan));
   SQL_ASSIGN_OR_RETURN(const Datum found, hashed ? FindInHashTable(expr, context, left)
@@ -77,8 +79,20 @@ SqlStatus ExecState::SubplanState::Run(const sql::Expr& expr, sql::EvalContext& 
   return {};
 }
 
-SqlResult<Datum> ExecState::SubplanState::Compute(const sql::Expr& expr, const Datum* row) {
-  SQL_RETURN_IF_ERROR(Open(row, expr.subplan_kind == sql::SubplanKind::kExists));
+SqlStatus ExecState::SubplanState::RunCorrelated(const sql::Expr& expr, const Datum* row,
+                                                 Datum* out) {
+  SQL_RETURN_IF_ERROR(state_->Bind(subplan_.bindings, row));
+  if (root_ != nullptr && !cache_) cache_.emplace(state_, subplan_);
+  if (const Datum* known = cache_ ? cache_->Find() : nullptr) {
+    *out = *known;
+    return {};
+  }
+  SQL_ASSIGN_OR_RETURN(*out, Compute(expr));
+  return cache_ ? cache_->Add(*out) : SqlStatus();
+}
+
+SqlResult<Datum> ExecState::SubplanState::Compute(const sql::Expr& expr) {
+  SQL_RETURN_IF_ERROR(Open(expr.subplan_kind == sql::SubplanKind::kExists));
   if (expr.subplan_kind == sql::SubplanKind::kArray) return CollectArray(expr);
   Row first, second;
   SQL_ASSIGN_OR_RETURN(bool more, root_->Next(&first));
@@ -130,11 +144,17 @@ SqlStatus ExecState::SubplanState::LoadHashTable(const sql::Expr& expr) {
   }
   complete_rows_.emplace(state_, types);
   rows_with_null_.emplace(state_, types);
-  SQL_RETURN_IF_ERROR(Open(nullptr));
+  root_ = Build(state_, *subplan_.plan);
+  BatchedInput input(state_);
+  SQL_RETURN_IF_ERROR(input.Open(root_.get()));
   for (Row row;;) {
-    SQL_ASSIGN_OR_RETURN(const bool more, root_->Next(&row));
-    if (!more) return {};
-    SQL_RETURN_IF_ERROR((HasNull(row) ? rows_with_null_ : complete_rows_)->Insert(row).status());
+    SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, input.NextRows());
+    if (rows.empty()) return {};
+    for (const Datum* values : rows) {
+      SQL_RETURN_IF_ERROR(state_->CheckCancel());
+      row.assign(values, values + subplan_.plan->columns.size());
+      SQL_RETURN_IF_ERROR((HasNull(row) ? rows_with_null_ : complete_rows_)->Insert(row).status());
+    }
   }
 }
 

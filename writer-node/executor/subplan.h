@@ -7,6 +7,7 @@
 
 #include "writer-node/executor/spilling_sets.h"
 #include "writer-node/executor/spool.h"
+#include "writer-node/executor/subplan_cache.h"
 
 namespace borealis::executor {
 
@@ -17,8 +18,10 @@ struct ExecState::SubplanState {
   SqlStatus Run(const sql::Expr& expr, sql::EvalContext& context, const Datum* row, Datum* out);
 
  private:
-  SqlStatus Open(const Datum* row, bool one_row = false);
-  SqlResult<Datum> Compute(const sql::Expr& expr, const Datum* row);
+  // These two require that the parameters are bound.
+  SqlStatus Open(bool one_row = false);
+  SqlResult<Datum> Compute(const sql::Expr& expr);
+  SqlStatus RunCorrelated(const sql::Expr& expr, const Datum* row, Datum* out);
   SqlResult<Datum> CollectArray(const sql::Expr& expr);
   // Each returns, for ANY, whether the comparison holds for some row, and for ALL whether it fails
   // for some row; null if that is unknown.
@@ -30,6 +33,7 @@ struct ExecState::SubplanState {
   ExecState* const state_;
   const planner::Subplan& subplan_;
   OperatorPtr root_;
+  std::optional<SubplanCache> cache_;  // from the second run on
   // Without bindings the rows are the same for every row of the expression, so one of these is
   // kept.
   std::optional<Datum> value_;

@@ -4,6 +4,7 @@
 
 #include "common/sql/batch/batch_eval.h"
 #include "writer-node/executor/batched_input.h"
+#include "writer-node/executor/operator_input.h"
 #include "writer-node/executor/operators.h"
 #include "writer-node/executor/sort.h"
 
@@ -33,7 +34,7 @@ class FilterOp final : public Operator {
   bool YieldsBatches() const override { return !state_->probing && child_->YieldsBatches(); }
   SqlResult<sql::RowBatch> NextBatch() override {
     if (node_.once) return open_ ? child_->NextBatch() : sql::RowBatch();
-    if (!batches_) batches_.emplace(node_.condition.get(), &state_->eval, PaceOf(state_));
+    if (!batches_) batches_.emplace(FilterOf(state_, node_.condition.get()));
     for (;;) {
       SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows, child_->NextBatch());
       SQL_ASSIGN_OR_RETURN(const sql::RowBatch passed, batches_->Apply(rows));
@@ -148,39 +149,65 @@ class LimitOp final : public Operator {
 
 class HashDistinctOp final : public Operator {
  public:
-  HashDistinctOp(ExecState* state, const planner::Distinct& node)
-      : child_(Build(state, *node.child)),
-        filter_(state, node.slots, TypesOf(node.child->columns, node.slots)) {}
-  SqlStatus Open() override { return filter_.Open(child_.get()); }
-  SqlResult<bool> Next(Row* row) override { return filter_.Next(row); }
+  HashDistinctOp(ExecState* state, OperatorPtr child,
+                 const std::vector<planner::OutputColumn>& columns, const std::vector<int>& slots)
+      : state_(state), child_(std::move(child)), slots_(slots), filter_(state, columns, slots) {}
+  SqlStatus Open() override {
+    many_ = state_->allows_batches() && !state_->probing && !stops_early_;
+    return filter_.Open(child_.get());
+  }
+  SqlResult<bool> Next(Row* row) override { return filter_.Next(row, many_); }
+  bool YieldsBatches() const override { return state_->allows_batches() && !state_->probing; }
+  SqlResult<sql::RowBatch> NextBatch() override { return filter_.NextRows(true); }
+  void ExpectRows(size_t /*rows*/) override { stops_early_ = true; }
+  // A filter of other columns would change which row of a group is the first.
+  bool OfferFilter(const PushedFilter& filter) override {
+    const bool of_key = slots_.empty() || std::ranges::count(slots_, filter.slot) > 0;
+    return of_key && child_->OfferFilter(filter);
+  }
 
  private:
+  ExecState* const state_;
   OperatorPtr child_;
+  const std::vector<int> slots_;
   DuplicateFilter filter_;
+  bool stops_early_ = false;
+  bool many_ = false;
 };
 
 class SortedDistinctOp final : public Operator {
  public:
   SortedDistinctOp(ExecState* state, const planner::Distinct& node)
-      : child_(Build(state, *node.child)), keys_(KeysOfSlots(node.slots), TypesOf(node.columns)) {}
+      : state_(state),
+        width_(node.columns.size()),
+        input_(state, *node.child),
+        keys_(KeysOfSlots(node.slots), TypesOf(node.columns)) {}
   SqlStatus Open() override {
     last_.reset();
-    return child_->Open();
+    unread_ = {};
+    return input_.Open();
   }
   SqlResult<bool> Next(Row* row) override {
-    for (;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(row));
-      if (!more) return false;
-      if (last_.has_value() && keys_.Compare(*last_, *row) == 0) continue;
+    for (;; unread_ = unread_.subspan(1)) {
+      if (unread_.empty()) {
+        SQL_ASSIGN_OR_RETURN(unread_, state_->probing ? input_.Read(false) : input_.Stream());
+        if (unread_.empty()) return false;
+      }
+      if (last_.has_value() && keys_.Compare(last_->data(), unread_[0]) == 0) continue;
+      row->assign(unread_[0], unread_[0] + width_);
       last_ = *row;
+      unread_ = unread_.subspan(1);
       return true;
     }
   }
-  void ExpectRows(size_t rows) override { child_->ExpectRows(rows); }
+  void ExpectRows(size_t rows) override { input_.source().ExpectRows(rows); }
 
  private:
-  OperatorPtr child_;
+  ExecState* const state_;
+  const size_t width_;
+  OperatorInput input_;
   const RowLess keys_;
+  sql::RowBatch unread_;
   std::optional<Row> last_;
 };
 
@@ -197,7 +224,12 @@ OperatorPtr MakeOperator(ExecState* state, const planner::Limit& node) {
 }
 OperatorPtr MakeOperator(ExecState* state, const planner::Distinct& node) {
   if (node.sorted) return std::make_unique<SortedDistinctOp>(state, node);
-  return std::make_unique<HashDistinctOp>(state, node);
+  return std::make_unique<HashDistinctOp>(state, Build(state, *node.child), node.columns,
+                                          node.slots);
+}
+OperatorPtr WithoutDuplicates(ExecState* state, OperatorPtr inner, const planner::PlanNode& node) {
+  return std::make_unique<HashDistinctOp>(state, std::move(inner), node.columns,
+                                          std::vector<int>());
 }
 
 }  // namespace borealis::executor
