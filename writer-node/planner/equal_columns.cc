@@ -81,6 +81,11 @@ size_t EqualColumns::Enter(const sql::Expr& column) {
   return entry->second;
 }
 
+void EqualColumns::AddValue(const sql::Expr* value, EqualClass* to) {
+  if (to->value == nullptr) to->value = value;
+  if (!sql::Equal(*to->value, *value)) value_pairs_.emplace_back(to->value, value);
+}
+
 bool EqualColumns::Add(const sql::Expr& condition) {
   if (!IsPlainEquality(condition)) return false;
   const sql::Expr *column = condition.args[0].get(), *other = condition.args[1].get();
@@ -89,7 +94,7 @@ bool EqualColumns::Add(const sql::Expr& condition) {
   if (!IsLocalColumn(*other)) {
     if (!IsValue(*other)) return false;
     EqualClass& found = classes_[Enter(*column)];
-    if (found.value == nullptr) found.value = other;
+    AddValue(other, &found);
     found.given_value.insert(ColumnIdOf(*column));
     return false;
   }
@@ -102,7 +107,7 @@ bool EqualColumns::Add(const sql::Expr& condition) {
   for (const sql::Expr* member : from.columns) class_of_[ColumnIdOf(*member)] = kept;
   to.columns.insert(to.columns.end(), from.columns.begin(), from.columns.end());
   to.given_value.merge(from.given_value);
-  if (to.value == nullptr) to.value = from.value;
+  if (from.value != nullptr) AddValue(from.value, &to);
   return true;
 }
 

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "writer-node/planner/planner_impl.h"
@@ -30,8 +31,11 @@ class EqualColumns {
   const EqualClass* ClassOf(int id) const;
   // Returns the classes of two or more columns.
   std::vector<EqualClass> Classes() const;
+  // Returns the pairs of values that one class was given. No row passes unless they are equal.
+  const auto& value_pairs() const { return value_pairs_; }
 
  private:
+  void AddValue(const sql::Expr* value, EqualClass* to);
   size_t Enter(const sql::Expr& column);
   bool IsLocalColumn(const sql::Expr& expr) const;
   bool IsValue(const sql::Expr& expr) const;
@@ -39,6 +43,7 @@ class EqualColumns {
   const std::set<int>& local_;
   std::vector<EqualClass> classes_;  // one that was merged into another is empty
   std::map<int, size_t> class_of_;
+  std::vector<std::pair<const sql::Expr*, const sql::Expr*>> value_pairs_;
 };
 
 // Returns the number of the column that the expression is, apart from relabeling; else -1.

@@ -96,6 +96,17 @@ void RemoveUnusedJoins(const Planner& planner, const std::set<int>& wanted, Join
   }
 }
 
+// Returns whether two equalities of the first leaf read the same column, and no other.
+bool RepeatsColumn(const JoinGraph& graph) {
+  if (graph.leaves.empty() || graph.leaves[0].own.size() < 2) return false;
+  std::set<int> seen;
+  return std::ranges::any_of(graph.leaves[0].own, [&seen](const Conjunct* conjunct) {
+    const sql::Function* function = conjunct->expr->function;
+    return function != nullptr && function->op == "=" && conjunct->ids.size() == 1 &&
+           !seen.insert(*conjunct->ids.begin()).second;
+  });
+}
+
 class ConditionDeriver {
  public:
   ConditionDeriver(Planner& planner, JoinGraph* graph)
@@ -119,6 +130,10 @@ class ConditionDeriver {
     });
     graph_.classes = equal_.Classes();
     for (const EqualClass& each : graph_.classes) SpreadClass(each);
+    for (const auto& [first, second] : equal_.value_pairs()) {
+      const sql::Expr& gate = *planner_.made_exprs_.emplace_back(MakeEquality(*first, *second));
+      graph_.conditions.push_back(graph_.AddConjunct(*planner_.statement_, gate));
+    }
     for (JoinLeaf& leaf : graph_.leaves) {
       if (leaf.kind != JoinKind::kInner) SpreadValuesIntoOn(&leaf);
     }
@@ -199,7 +214,7 @@ class ConditionDeriver {
 
 void ImproveJoinGraph(Planner& planner, const std::set<int>* wanted, JoinGraph* graph) {
   if (graph->leaves.size() > 1 && wanted != nullptr) RemoveUnusedJoins(planner, *wanted, graph);
-  if (graph->leaves.size() > 1) ConditionDeriver(planner, graph).Run();
+  if (graph->leaves.size() > 1 || RepeatsColumn(*graph)) ConditionDeriver(planner, graph).Run();
 }
 
 }  // namespace borealis::planner

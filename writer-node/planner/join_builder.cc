@@ -1,10 +1,12 @@
 // Builds the joins of a product in the chosen order.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "writer-node/planner/estimates.h"
 #include "writer-node/planner/join_nodes.h"
 #include "writer-node/planner/join_order.h"
+#include "writer-node/planner/repeated.h"
 
 namespace borealis::planner {
 namespace {
@@ -23,7 +25,9 @@ class JoinBuilder {
   }
 
   Rel Build() {
-    Rel rel = BuildTree(search_.Best(), nullptr);
+    const JoinPlan& best = search_.Best();
+    for (Conjunct* conjunct : model_.graph().conditions) PlaceSubselect(conjunct, best);
+    Rel rel = BuildTree(best, nullptr);
     if (sort_ != nullptr) RenameOrder(*sort_, &rel);
     return rel;
   }
@@ -33,16 +37,56 @@ class JoinBuilder {
     return model_.graph().leaves[static_cast<size_t>(plan.leaf)];
   }
 
+  // A condition with a sub-select is costly, so it is tested where the fewest rows have its
+  // columns. The right side of a direct join or of a probe has no rows of its own.
+  void PlaceSubselect(Conjunct* conjunct, const JoinPlan& top) {
+    if (conjunct->ids.empty() || !sql::HasSubplans(*conjunct->expr) ||
+        binder::CallsVolatile(*planner_.statement_, *conjunct->expr)) {
+      return;
+    }
+    const LeafSet leaves = model_.LeavesOf(conjunct->ids);
+    const JoinPlan* best = &top;
+    for (const JoinPlan* at = &top; at != nullptr && leaves.IsWithin(at->leaves);) {
+      if (at->estimate.rows <= best->estimate.rows) best = at;
+      const bool own_rows = at->method == JoinMethod::kHash || at->method == JoinMethod::kMerge;
+      at = own_rows && !at->direct && leaves.IsWithin(at->right->leaves) ? at->right : at->left;
+    }
+    subselects_[best].push_back(conjunct);
+  }
+
+  Rel WithSubselects(const JoinPlan& plan, Rel rel) {
+    const auto found = subselects_.find(&plan);
+    if (found == subselects_.end()) return rel;
+    return planner_.AddFilter(std::move(rel), found->second);
+  }
+
   // The equalities of a class hold among all joined leaves, so any of its columns names the order.
   // Requires that the relation has the request's columns, or gets them by inner joins.
   void RenameOrder(const SortRequest& request, Rel* rel) const {
+    std::vector<OrderedColumn> order;
+    const auto is_listed = [&](int id) {
+      return std::ranges::count(order, id, &OrderedColumn::id) > 0;
+    };
+    const auto equal_to = [this](int id) {
+      return [this, id](const OrderedColumn& other) { return model_.AreEqual(other.id, id); };
+    };
     for (const OrderedColumn& wanted : request.columns) {
       const auto is_equal = [&](int id) { return model_.AreEqual(id, wanted.id); };
-      for (OrderedColumn& column : rel->order) {
-        if (is_equal(column.id)) column.id = wanted.id;
-      }
       if (std::ranges::any_of(rel->constant, is_equal)) rel->constant.insert(wanted.id);
     }
+    auto next = request.columns.begin();
+    for (OrderedColumn column : rel->order) {
+      const auto wanted = std::ranges::find_if(request.columns, equal_to(column.id));
+      if (wanted != request.columns.end()) column.id = wanted->id;
+      if (!is_listed(column.id)) order.push_back(column);
+      // A column that equals an earlier one has one value in each run, so it may follow anywhere.
+      for (; next != request.columns.end(); ++next) {
+        if (rel->constant.contains(next->id) || is_listed(next->id)) continue;
+        if (std::ranges::none_of(order, equal_to(next->id))) break;
+        order.push_back(*next);
+      }
+    }
+    rel->order = std::move(order);
   }
 
   // Returns the columns that are read above the join of these leaves; none for all.
@@ -104,8 +148,10 @@ class JoinBuilder {
                         : key         ? &*key
                                       : nullptr,
                         direct && joins.empty());
+    rel = WithSubselects(*first, std::move(rel));
     for (auto join = joins.rbegin(); join != joins.rend(); ++join) {
-      rel = BuildJoin(**join, {std::move(rel), ParamsSince(planner_, mark)});
+      rel =
+          WithSubselects(**join, BuildJoin(**join, {std::move(rel), ParamsSince(planner_, mark)}));
     }
     return rel;
   }
@@ -195,7 +241,8 @@ class JoinBuilder {
   JoinModel model_;
   JoinSearch search_;
   const SortRequest* const sort_;
-  std::optional<std::set<int>> wanted_;  // above all joins; none: all
+  std::map<const JoinPlan*, std::vector<Conjunct*>> subselects_;  // to test on its rows
+  std::optional<std::set<int>> wanted_;                           // above all joins; none: all
 };
 
 // Conditions without columns are tested once, before anything is read.
@@ -229,6 +276,7 @@ Rel PlanLeaves(Planner& planner, JoinGraph* graph, const Product& product,
 
 Rel PlanProduct(Planner& planner, const Product& product, const SortRequest* sort) {
   const NestingGuard nesting(&planner.depth_);
+  if (std::optional<Rel> kept = PlanProductOnce(planner, product)) return std::move(*kept);
   JoinGraph graph = MakeJoinGraph(planner, product);
   Rel rel = PlanLeaves(planner, &graph, product, sort);
   std::vector<Conjunct*> gates, rest;

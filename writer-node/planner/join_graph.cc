@@ -65,9 +65,10 @@ class GraphBuilder {
     for (size_t i = 0; i < graph_.leaves.size(); ++i) Connect(&graph_.leaves[i], on_[i]);
     for (const sql::Expr* condition : where_) {
       Conjunct* conjunct = graph_.AddConjunct(statement_, *condition);
+      const bool late = graph_.leaves.size() > 1 && RunsSubselectForEachRow(*condition);
       const auto owner = std::ranges::find_if(graph_.leaves, [&](const JoinLeaf& leaf) {
-        return leaf.kind == JoinKind::kInner && conjunct->movable && !conjunct->ids.empty() &&
-               IsSubset(conjunct->ids, leaf.ids);
+        return leaf.kind == JoinKind::kInner && conjunct->movable && !late &&
+               !conjunct->ids.empty() && IsSubset(conjunct->ids, leaf.ids);
       });
       (owner != graph_.leaves.end() ? owner->own : graph_.conditions).push_back(conjunct);
     }
@@ -94,20 +95,29 @@ class GraphBuilder {
     for (const binder::From* item : product.items) AddItem(*item);
   }
 
+  // Returns whether WHERE drops every row in which the item's columns are NULL.
+  bool RejectsNullsOf(const binder::From& from) const {
+    std::set<int> ids;
+    binder::DefinedColumns(from, &ids);
+    return std::ranges::any_of(where_, [&](const sql::Expr* e) { return RejectsNull(*e, ids); });
+  }
+
   void AddItem(const binder::From& from) {
-    if (from.kind != binder::FromKind::kJoin || from.join == parser::JoinType::kFull) {
-      return AddLeaf(JoinKind::kInner, {{&from}, {}});
+    if (from.kind != binder::FromKind::kJoin) return AddLeaf(JoinKind::kInner, {{&from}, {}});
+    bool right = from.join == parser::JoinType::kRight;
+    // A full join of which WHERE needs one side is the outer join that preserves that side.
+    if (from.join == parser::JoinType::kFull) {
+      right = !RejectsNullsOf(*from.left);
+      if (!from.merged.empty() || (right && !RejectsNullsOf(*from.right))) {
+        return AddLeaf(JoinKind::kInner, {{&from}, {}});
+      }
     }
-    const bool right = from.join == parser::JoinType::kRight;
     Product preserved, nullable;
     preserved.Add(right ? *from.right : *from.left);
     nullable.Add(right ? *from.left : *from.right);
     if (from.on != nullptr) nullable.AddCondition(*from.on);
-    std::set<int> ids;
-    binder::DefinedColumns(right ? *from.left : *from.right, &ids);
     // If WHERE drops every row that the join fills with NULLs, it is an inner join.
-    const bool inner =
-        std::ranges::any_of(where_, [&](const sql::Expr* e) { return RejectsNull(*e, ids); });
+    const bool inner = RejectsNullsOf(right ? *from.left : *from.right);
     if (inner) {
       where_.insert(where_.begin(), nullable.conditions.begin(), nullable.conditions.end());
     }
@@ -119,6 +129,19 @@ class GraphBuilder {
   bool ReadsGraph(const std::map<int, sql::Type>& columns) const {
     return std::ranges::any_of(columns,
                                [&](const auto& c) { return graph_.ids.count(c.first) > 0; });
+  }
+
+  // Such a condition belongs to no leaf, so that it can wait for joins which drop rows.
+  bool RunsSubselectForEachRow(const sql::Expr& condition) const {
+    bool found = false;
+    sql::Visit(condition, [&](const sql::Expr& e) {
+      found =
+          found ||
+          (e.kind == sql::ExprKind::kSubplan &&
+           ReadsGraph(binder::OuterColumns(statement_, statement_.subqueries[e.slot].query.get())));
+      return !found;
+    });
+    return found && !binder::CallsVolatile(statement_, condition);
   }
 
   bool IsJoinable(const binder::Query& query, bool exists) const {

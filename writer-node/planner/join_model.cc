@@ -31,7 +31,10 @@ JoinModel::JoinModel(Planner& planner, JoinGraph* graph)
       AddCondition(conjunct, -1);
     }
   }
-  for (size_t i = 0; i < size(); ++i) AddUniqueKeys(i);
+  for (size_t i = 0; i < size(); ++i) {
+    AddUniqueKeys(i);
+    NoteNarrowing(i);
+  }
 }
 
 LeafSet JoinModel::LeavesOf(const std::set<int>& ids) const {
@@ -130,6 +133,34 @@ void JoinModel::AddUniqueKeys(size_t leaf) {
   std::ranges::for_each(from->table->secondary, add);
 }
 
+// A table of which others use only a small part, as they do of a calendar, has fewer values in its
+// other keys too once it is joined with them.
+void JoinModel::NoteNarrowing(size_t leaf) {
+  constexpr double kUsedShareMax = 0.1;
+  const binder::From* from = graph_.leaves[leaf].table();
+  if (from == nullptr || leaves_[leaf].predicates.size() < 2) return;
+  const auto is_own = [from](const KeySide& side) { return side.values.table == from; };
+  const KeySide* user = nullptr;
+  double share = kUsedShareMax;
+  for (const int number : leaves_[leaf].predicates) {
+    const JoinPredicate& predicate = predicates_[static_cast<size_t>(number)];
+    const auto own = std::ranges::find_if(predicate.sides, is_own);
+    if (own == predicate.sides.end() || predicate.conjunct != nullptr) continue;
+    for (const KeySide& other : predicate.sides) {
+      if (is_own(other) || other.values.distinct >= share * own->values.distinct) continue;
+      share = other.values.distinct / own->values.distinct;
+      user = &other;
+    }
+  }
+  for (const int number : leaves_[leaf].predicates) {
+    for (KeySide& side : predicates_[static_cast<size_t>(number)].sides) {
+      if (user == nullptr || !is_own(side)) continue;
+      side.narrowing = user->leaves;
+      side.narrowed = std::max(1.0, planner_.RowCount(*from->table) * share);
+    }
+  }
+}
+
 // Calls fn(predicate, its position among those of `single`, whether it is part of ON).
 //
 // A condition applies at the first join that has all of its leaves. One that reads nothing but the
@@ -164,8 +195,9 @@ std::optional<JoinKey> JoinModel::KeyOf(int number, const LeafSet& left, const L
     const KeySide*& first = on_left ? key.left : key.right;
     double& kept = on_left ? left_kept : right_kept;
     if (first == nullptr) first = &side;
-    kept = std::min(kept, side.kept);
-    domain = std::min(domain, side.values.distinct);
+    const double most = side.narrowing.IsWithin(on_left ? left : right) ? side.narrowed : kAllRows;
+    kept = std::min({kept, side.kept, most});
+    domain = std::min({domain, side.values.distinct, most});
   }
   if (key.left == nullptr || key.right == nullptr) return std::nullopt;
   if (predicate.implied) return key;

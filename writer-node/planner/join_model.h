@@ -21,6 +21,9 @@ struct KeySide {
   int id = -1;  // of a column that a merge join can use
   ValueEstimate values = {};
   double kept = 1;  // the distinct values that pass the leaves' own conditions
+  // Once these leaves are joined with its own, it has no more than so many values.
+  LeafSet narrowing = {};
+  double narrowed = kAllRows;
 };
 
 // A condition over several leaves, or a class of equal columns. All columns of a class within one
@@ -74,6 +77,8 @@ class JoinModel {
   const LeafSet& needs(size_t leaf) const { return leaves_[leaf].needs; }
   const LeafSet& neighbors(size_t leaf) const { return leaves_[leaf].neighbors; }
 
+  LeafSet LeavesOf(const std::set<int>& ids) const;
+
   // `single` is the leaf of `right` if that has only one, else -1. Overwrites *facts.
   void Describe(const LeafSet& left, const LeafSet& right, int single, bool direct,
                 JoinFacts* facts);
@@ -100,12 +105,12 @@ class JoinModel {
     double rows = 1;
   };
 
-  LeafSet LeavesOf(const std::set<int>& ids) const;
   KeySide MakeSide(const sql::Expr& expr, bool mergeable) const;
   void AddPredicate(JoinPredicate predicate);
   void AddCondition(Conjunct* conjunct, int owner);
   void AddClass(const EqualClass& equal);
   void AddUniqueKeys(size_t leaf);
+  void NoteNarrowing(size_t leaf);
 
   template <typename Fn>
   void ForEachApplying(const LeafSet& left, const LeafSet& right, int single, bool direct,

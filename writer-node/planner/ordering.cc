@@ -1,6 +1,7 @@
 #include "writer-node/planner/ordering.h"
 
 #include <algorithm>
+#include <span>
 
 #include "common/sql/collation.h"
 #include "writer-node/planner/planner_impl.h"
@@ -64,12 +65,18 @@ std::set<int> ColumnsOfOrderId(const Planner& planner, int id) {
 size_t SortedColumns(const std::vector<OrderedColumn>& order, const std::set<int>& constant,
                      const SortRequest& request) {
   if (request.any_order) return AreGrouped(order, constant, request) ? request.columns.size() : 0;
+  // A column is constant within each run of the order once it has occurred.
   size_t sorted = 0, at = 0;
+  const auto is_settled = [&](int id) {
+    const auto earlier = std::span(order).first(at);
+    return constant.contains(id) ||
+           (id != -1 && std::ranges::count(earlier, id, &OrderedColumn::id) > 0);
+  };
   for (; sorted < request.columns.size(); ++sorted) {
     const OrderedColumn& wanted = request.columns[sorted];
     if (wanted.id == -1) break;
-    if (constant.contains(wanted.id)) continue;
-    while (at < order.size() && constant.contains(order[at].id)) ++at;
+    if (is_settled(wanted.id)) continue;
+    while (at < order.size() && is_settled(order[at].id)) ++at;
     if (at == order.size()) break;
     const OrderedColumn& have = order[at++];
     if (have.id != wanted.id || have.descending != wanted.descending) break;

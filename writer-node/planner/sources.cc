@@ -5,6 +5,7 @@
 #include "writer-node/planner/column_estimates.h"
 #include "writer-node/planner/estimates.h"
 #include "writer-node/planner/plan_modify.h"
+#include "writer-node/planner/repeated.h"
 #include "writer-node/planner/requests.h"
 
 namespace borealis::planner {
@@ -86,35 +87,12 @@ Rel PlanOnce(Planner& planner, const binder::From& from, const std::vector<Conju
   return rel;
 }
 
-// The conditions on an item that is read for each row of an outer query.
-struct RepeatedConditions {
-  std::vector<Conjunct*> fixed;  // read no outer column
-  std::vector<HashKey> keys;
-  std::vector<Conjunct*> rest;
-};
-
-RepeatedConditions SplitByOuterColumns(Planner& planner, const binder::From& from,
-                                       const std::vector<Conjunct*>& own) {
-  std::set<int> ids;
-  binder::DefinedColumns(from, &ids);
-  RepeatedConditions out;
-  for (Conjunct* conjunct : own) {
-    const auto columns = binder::OuterColumns(*planner.statement_, *conjunct->expr);
-    if (std::ranges::all_of(columns, [&](const auto& c) { return ids.count(c.first) > 0; })) {
-      out.fixed.push_back(conjunct);
-    } else if (std::optional<HashKey> key = HashKeyOf(planner, *conjunct, ids, false)) {
-      out.keys.push_back(std::move(*key));
-    } else {
-      out.rest.push_back(conjunct);
-    }
-  }
-  return out;
-}
-
 // Keeps the rows that do not depend on the outer row, unless an index finds them.
 Rel PlanRepeatedly(Planner& planner, const binder::From& from, const std::vector<Conjunct*>& own,
                    const SortRequest* sort) {
-  const RepeatedConditions conditions = SplitByOuterColumns(planner, from, own);
+  std::set<int> ids;
+  binder::DefinedColumns(from, &ids);
+  const RepeatedConditions conditions = SplitByOuterColumns(planner, ids, own);
   if (from.kind == binder::FromKind::kTable) {
     if (conditions.keys.empty() || EstimateTable(planner, from, own).cost <
                                        EstimateTable(planner, from, conditions.fixed).cost / 2) {
@@ -126,15 +104,7 @@ Rel PlanRepeatedly(Planner& planner, const binder::From& from, const std::vector
   }
   Rel rel = PlanOnce(planner, from, conditions.fixed, nullptr);
   if (!conditions.keys.empty()) {
-    auto index = std::make_unique<HashIndex>();
-    for (const HashKey& key : conditions.keys) {
-      index->keys.push_back(planner.Lower(*key.inner, rel.ids));
-      index->probes.push_back(planner.Lower(*key.other, {}));
-      index->key_types.push_back(key.type);
-    }
-    Stack(std::move(index), &rel);
-    rel.node->startup_cost = 0;
-    rel.node->rows = rel.node->cost = std::max(1.0, rel.node->rows * 0.01);
+    AddHashIndex(planner, conditions.keys, &rel);
   } else if (from.kind == binder::FromKind::kSubquery) {
     Stack(std::make_unique<Materialize>(), &rel);
   }
@@ -145,8 +115,8 @@ Rel PlanRepeatedly(Planner& planner, const binder::From& from, const std::vector
 
 Rel PlanItem(Planner& planner, const binder::From& from, const std::vector<Conjunct*>& own,
              const SortRequest* sort) {
-  const bool repeated = !planner.contexts_.empty() && planner.contexts_.back()->repeated;
-  return repeated ? PlanRepeatedly(planner, from, own, sort) : PlanOnce(planner, from, own, sort);
+  return IsRepeated(planner) ? PlanRepeatedly(planner, from, own, sort)
+                             : PlanOnce(planner, from, own, sort);
 }
 
 size_t PlanCte(Planner& planner, const binder::CommonTable& table) {
