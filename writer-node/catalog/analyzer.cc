@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/checksum.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/catalog/statistics.h"
@@ -13,6 +14,8 @@ constexpr size_t kSampleRowsMax = 10'000;
 constexpr size_t kSampleValuesMax = 300'000;  // over all columns
 constexpr size_t kCommonValuesMax = 20;
 constexpr size_t kHistogramParts = 32;
+constexpr size_t kGroupColumnsMax = 4, kColumnGroupsMax = 16;
+constexpr std::chrono::seconds kLevelWait{1};
 constexpr uint32_t kPageRows = 1024;
 
 constexpr std::chrono::seconds kAutoInterval{20};
@@ -48,6 +51,18 @@ class RowSample {
   uint64_t rows() const { return rows_; }
   // Returns the sampled values of a column; an empty one stands for null.
   std::vector<Bytes> Take(size_t column) { return std::move(values_[column]); }
+  // Returns a hash of each sampled row's values in these columns; none unless all were sampled.
+  std::vector<uint64_t> Combinations(const std::vector<ColumnId>& columns) const {
+    std::vector<uint64_t> hashes(std::min<uint64_t>(rows_, capacity_));
+    for (const ColumnId column : columns) {
+      const int position = table_.ColumnPosition(column);
+      if (position < 0 || values_[static_cast<size_t>(position)].empty()) return {};
+      for (size_t i = 0; i < hashes.size(); ++i) {
+        hashes[i] = Scrambled(hashes[i] ^ Hash64(values_[static_cast<size_t>(position)][i]));
+      }
+    }
+    return hashes;
+  }
 
  private:
   // The finalizer of SplitMix64. The same rows always give the same statistics.
@@ -117,6 +132,50 @@ ColumnStatistics Summarize(const std::vector<Bytes>& sample, double table_rows) 
   return out;
 }
 
+// Queries restrict the first columns of an index together, and those often depend on each other.
+std::vector<std::vector<ColumnId>> IndexPrefixes(const TableDescriptor& table) {
+  std::vector<std::vector<ColumnId>> groups;
+  const auto add = [&groups](const IndexDescriptor& index) {
+    std::vector<ColumnId> group;
+    for (const IndexColumn& part : index.columns) {
+      if (!part.expression_sql.empty() || group.size() == kGroupColumnsMax) return;
+      group.insert(std::ranges::upper_bound(group, part.column), part.column);
+      if (group.size() > 1 && groups.size() < kColumnGroupsMax &&
+          std::ranges::count(groups, group) == 0) {
+        groups.push_back(group);
+      }
+    }
+  };
+  add(table.primary);
+  std::ranges::for_each(table.secondary, add);
+  return groups;
+}
+
+// Returns the records of the column groups, or none while the cluster may go back to release 0.2.
+Result<Bytes> SummarizeGroups(txn::Txn* txn, const TableDescriptor& table, const RowSample& sample,
+                              const std::function<Status()>& between_groups) {
+  Bytes records;
+  const std::vector<std::vector<ColumnId>> groups = IndexPrefixes(table);
+  if (groups.empty()) return records;
+  const Result<uint32_t> level = txn->storage()->LevelInForce(kLevelWait);
+  if (!level.ok() || *level < wire::kLevel3) return records;
+  for (const std::vector<ColumnId>& group : groups) {
+    std::vector<uint64_t> hashes = sample.Combinations(group);
+    std::ranges::sort(hashes);
+    std::vector<ValueRun> runs;
+    for (size_t i = 0; i < hashes.size(); ++i) {
+      if (i == 0 || hashes[i] != hashes[i - 1]) runs.emplace_back();
+      ++runs.back().count;
+    }
+    if (runs.empty()) continue;
+    AppendGroupStatistics({group, EstimateDistinct(runs, static_cast<double>(hashes.size()),
+                                                   static_cast<double>(sample.rows()))},
+                          &records);
+    RETURN_IF_ERROR(between_groups());
+  }
+  return records;
+}
+
 }  // namespace
 
 Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
@@ -134,6 +193,7 @@ Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
     spec.start = page.resume;
     RETURN_IF_ERROR(between_pages());
   }
+  ASSIGN_OR_RETURN(const Bytes groups, SummarizeGroups(txn, table, sample, between_pages));
   Bytes encoded = EncodeTableStatistics(table, sample.rows());
   for (size_t i = 0; i < table.columns.size(); ++i) {
     std::vector<Bytes> values = sample.Take(i);
@@ -143,6 +203,7 @@ Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
                            &encoded);
     RETURN_IF_ERROR(between_pages());
   }
+  encoded += groups;
   // The READ keeps the statistics from outliving their table. Otherwise the last writer wins.
   RETURN_IF_ERROR(txn->AddRead(TableKey(table.id)));
   return txn->Put(StatisticsKey(table.id), encoded, wire::AccessKind::kWriteUnchecked);

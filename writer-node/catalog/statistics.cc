@@ -7,6 +7,7 @@ namespace borealis::catalog {
 namespace {
 
 constexpr uint8_t kStatisticsFormat = 1;
+constexpr uint64_t kGroupRecord = 0;  // no column has this id
 constexpr double kFractionUnits = 1e9;
 constexpr size_t kValueBytesMax = 64;
 
@@ -80,6 +81,14 @@ void AppendColumnStatistics(const ColumnDescriptor& column, const ColumnStatisti
   PutSized(out, body);
 }
 
+void AppendGroupStatistics(const GroupStatistics& group, Bytes* out) {
+  Bytes body;
+  PutVarint(&body, static_cast<uint64_t>(group.distinct));
+  for (const ColumnId column : group.columns) PutVarint(&body, column.value());
+  PutVarint(out, kGroupRecord);
+  PutSized(out, body);
+}
+
 TableStatistics::TableStatistics(const CatalogSnapshot& catalog, const TableDescriptor& table)
     : bytes_(table.is_virtual ? nullptr : catalog.FindStatistics(table.id)) {
   if (bytes_ == nullptr) return;
@@ -98,6 +107,21 @@ std::optional<ColumnStatistics> TableStatistics::Column(const ColumnDescriptor& 
     if (id == column.id.value()) return DecodeColumnStatistics(column, body);
   }
   return std::nullopt;
+}
+
+std::vector<GroupStatistics> TableStatistics::Groups() const {
+  std::vector<GroupStatistics> groups;
+  for (ByteReader in(columns_); in.ok() && in.left() > 0;) {
+    const uint64_t id = in.Varint();
+    ByteReader body(TakeSized(&in));
+    if (id != kGroupRecord) continue;
+    GroupStatistics group{{}, static_cast<double>(body.Varint())};
+    while (body.ok() && body.left() > 0) {
+      group.columns.emplace_back(static_cast<uint32_t>(body.Varint()));
+    }
+    if (body.ok() && group.distinct >= 1) groups.push_back(std::move(group));
+  }
+  return groups;
 }
 
 }  // namespace borealis::catalog

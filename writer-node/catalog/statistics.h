@@ -4,6 +4,8 @@
 //   varint column id, and with a varint length in front:
 //     varint type OID, varint collation OID, fraction of nulls, varint number of distinct values,
 //     varint count and that many of (value, fraction), varint count and that many values
+// From level 3 on, records with the column id 0 may follow. Each describes a group of columns, and
+// has with a varint length in front: varint number of distinct combinations, and varint column ids.
 //
 // A value is a varint length and the bytes of StatisticsKeyOf(), so values of any type compare by
 // their bytes. A fraction is a varint in units of 10^-9. Statistics are advice: what does not
@@ -27,6 +29,11 @@ struct ColumnStatistics {
   std::vector<ByteView> histogram;  // bounds that divide the other values into equal parts
 };
 
+struct GroupStatistics {
+  std::vector<ColumnId> columns;
+  double distinct = 0;
+};
+
 // Returns bytes that sort as the value does; of a long value, a prefix and a hash. Requires
 // sql::IsKeyType(type).
 Bytes StatisticsKeyOf(const sql::Type& type, const sql::Datum& value);
@@ -35,6 +42,7 @@ Bytes StatisticsKeyOf(const sql::Type& type, const sql::Datum& value);
 Bytes EncodeTableStatistics(const TableDescriptor& table, uint64_t rows);
 void AppendColumnStatistics(const ColumnDescriptor& column, const ColumnStatistics& statistics,
                             Bytes* out);
+void AppendGroupStatistics(const GroupStatistics& group, Bytes* out);
 
 // Reads the statistics of a table from a snapshot. Columns are decoded on demand.
 class TableStatistics {
@@ -45,6 +53,7 @@ class TableStatistics {
   std::optional<double> rows() const { return rows_; }
   // The result borrows from this object.
   std::optional<ColumnStatistics> Column(const ColumnDescriptor& column) const;
+  std::vector<GroupStatistics> Groups() const;
 
  private:
   StatisticsPtr bytes_;

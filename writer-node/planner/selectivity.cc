@@ -94,19 +94,23 @@ class ShareEstimator {
         statistics_(*planner.statement_->catalog, described_),
         rows_(planner.RowCount(*from.table)) {}
 
-  // Conditions count as independent, except that two bounds of one column make a range.
+  // Conditions count as independent, except that two bounds of one column make a range, and that
+  // equalities may cover a group of columns.
   double OfAll(std::span<const sql::Expr* const> conditions) {
     struct Bounds {
       std::optional<double> side[2];  // below and above
       bool known = true;
     };
     std::map<int, Bounds> ranges;  // by column position
+    std::vector<std::pair<int, double>> equalities;
     double share = 1;
     for (const sql::Expr* condition : conditions) {
       const auto key = AsKeyCondition(planner_, from_, *condition);
       const int position = key ? PositionOf(*key->key) : -1;
       if (position < 0 || (key->op != KeyOperator::kBelow && key->op != KeyOperator::kAbove)) {
-        share *= key ? OfKey(*key, position) : OfOther(*condition);
+        const double own = key ? OfKey(*key, position) : OfOther(*condition);
+        if (position >= 0 && key->op == KeyOperator::kEqual) equalities.emplace_back(position, own);
+        share *= own;
         continue;
       }
       const std::optional<double> bound = OfBound(*key, position);
@@ -126,6 +130,7 @@ class ShareEstimator {
         share *= kBothBoundsShare;
       }
     }
+    if (equalities.size() > 1) share *= Dependence(equalities);
     return std::clamp(share, 0.0, 1.0);
   }
 
@@ -161,6 +166,32 @@ class ShareEstimator {
       if (from_.columns[i].id == static_cast<int>(key.slot)) return static_cast<int>(i);
     }
     return -1;
+  }
+
+  // Returns by what factor more rows have these values than if the columns were independent. Each
+  // equality is a column's position and its share.
+  double Dependence(const std::vector<std::pair<int, double>>& equalities) {
+    double factor = 1;
+    for (const catalog::GroupStatistics& group : statistics_.Groups()) {
+      double combinations = 1, product = 1, least = 1;
+      size_t covered = 0;
+      for (const ColumnId id : group.columns) {
+        const catalog::ColumnDescriptor* column = described_.FindColumn(id);
+        const auto found = std::ranges::find_if(equalities, [&](const auto& equality) {
+          return column != nullptr && Descriptor(equality.first).name == column->name;
+        });
+        if (found == equalities.end() || ColumnAt(found->first) == nullptr) break;
+        ++covered;
+        combinations *= ColumnAt(found->first)->distinct;
+        product *= found->second;
+        least = std::min(least, found->second);
+      }
+      // Even independent columns have no more combinations than the table has rows.
+      combinations = std::min(combinations, statistics_.rows().value_or(0));
+      if (covered < group.columns.size() || product == 0) continue;
+      factor = std::max(factor, std::min(combinations / group.distinct, least / product));
+    }
+    return factor;
   }
 
   // Returns a value of the condition, if it is known now.
