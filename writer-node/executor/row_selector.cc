@@ -82,6 +82,10 @@ void RowSelector::Take(std::span<const txn::RowView> input) {
     values[i] = input.data()[i].value;
     positions[i] = i;
   }
+  later_.clear();
+  for (size_t i = taken_; i < std::min(input.size(), taken_ + kDecodedTogether); ++i) {
+    later_.push_back(input[i].value);
+  }
 }
 
 SqlStatus RowSelector::TakeMatching(std::span<const txn::RowView> input) {
@@ -115,8 +119,10 @@ SqlResult<sql::RowBatch> RowSelector::Decode(const sql::RowDecoder& decoder) {
     Datum* const out = rows_.row(values_.size() - rest.size());
     const std::span<const ByteView> now = rest.first(std::min(rest.size(), kDecodedTogether));
     rest = rest.subspan(now.size());
-    SQL_RETURN_IF_BASE_ERROR(decoder.BorrowRows(now, rest, out, rows_.width()));
+    const std::span<const ByteView> later = rest.empty() ? std::span<const ByteView>(later_) : rest;
+    SQL_RETURN_IF_BASE_ERROR(decoder.BorrowRows(now, later, out, rows_.width()));
   }
+  later_.clear();
   return rows_.First(values_.size());
 }
 

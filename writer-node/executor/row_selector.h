@@ -55,6 +55,7 @@ class RowSelector {
   size_t taken_ = 0;
   std::vector<ByteView> values_;     // of the rows that are still in question
   std::vector<uint32_t> positions_;  // of the same
+  std::vector<ByteView> later_;      // the first rows of the next call, to be prefetched
 
   // The decoders are made once a scan has proved long. Each is absent if it would save nothing.
   size_t rows_seen_ = 0;

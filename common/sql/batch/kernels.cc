@@ -34,7 +34,7 @@ inline bool LoadOfKind(const Datum& value, size_t i, Register* out) {
 }
 
 template <DatumKind kKind>
-bool LoadColumnOfKind(RowBatch rows, size_t slot, Register* out) {
+[[gnu::flatten]] bool LoadColumnOfKind(RowBatch rows, size_t slot, Register* out) {
   out->scale = -1;
   for (size_t i = 0; i < rows.size(); ++i) {
     if (!LoadOfKind<kKind>(rows[i][slot], i, out)) return false;
