@@ -7,9 +7,19 @@
 #include "writer-node/executor/batched_input.h"
 #include "writer-node/executor/join_table.h"
 #include "writer-node/executor/operators.h"
+#include "writer-node/executor/read_ahead.h"
 
 namespace borealis::executor {
 namespace {
+
+// Returns whether the left side is so much smaller that its keys should filter the right side, and
+// not the other way round. That is common where the kind of join fixes the sides.
+bool ReadsLeftFirst(const ExecState& state, const planner::HashJoin& node) {
+  constexpr double kRightRowsMin = 1000, kSizeFactor = 8;
+  return state.allows_batches() && !state.probing && node.join != planner::JoinKind::kRight &&
+         node.join != planner::JoinKind::kFull && node.right->rows >= kRightRowsMin &&
+         node.left->rows * kSizeFactor <= node.right->rows;
+}
 
 class HashJoinOp final : public PairJoin {
   using Kind = planner::JoinKind;
@@ -18,7 +28,9 @@ class HashJoinOp final : public PairJoin {
   HashJoinOp(ExecState* state, const planner::HashJoin& node)
       : PairJoin(state, node, node.right.get(), node.right->columns.size()),
         node_(node),
-        left_source_(Build(state, *node.left)),
+        left_first_(ReadsLeftFirst(*state, node)),
+        left_source_(left_first_ ? std::make_unique<ReadAhead>(state, *node.left)
+                                 : Build(state, *node.left)),
         right_source_(Build(state, *node.right)),
         left_(state),
         right_(state),
@@ -28,13 +40,21 @@ class HashJoinOp final : public PairJoin {
         filter_memory_(state),
         stored_(table_.stored_width() + 1) {
     set_narrow_right(true);
-    if (!KeepsUnmatchedLeft() && state->allows_batches()) PushFilters();
+    if (left_first_) {
+      PushFilters(node.right_keys, right_source_.get());
+    } else if (!KeepsUnmatchedLeft() && state->allows_batches()) {
+      PushFilters(node.left_keys, left_source_.get());
+    }
   }
 
   // The table comes first: the left side may start to read as it is opened, and needs the filters.
   SqlStatus Open() override {
     Restart();
     BeginPart();
+    if (left_first_) {
+      SQL_ASSIGN_OR_RETURN(left_done_, FilterByLeft());
+      if (left_done_) return {};
+    }
     uint64_t builds_above = 0;
     for (const BuildKeys* keys : filters_on_right_) builds_above += keys->builds;
     const bool changed = params_.Changed(*state_, node_.right_params);
@@ -50,7 +70,10 @@ class HashJoinOp final : public PairJoin {
     return left_done_ ? SqlStatus() : left_.Open(left_source_.get());
   }
 
-  void ExpectRows(size_t rows) override { left_source_->ExpectRows(rows); }
+  void ExpectRows(size_t rows) override {
+    stops_early_ = true;
+    left_source_->ExpectRows(rows);
+  }
 
   bool OfferFilter(const PushedFilter& filter) override {
     if (const auto left = FilterForLeft(filter)) return left_source_->OfferFilter(*left);
@@ -74,18 +97,47 @@ class HashJoinOp final : public PairJoin {
     return node_.join == Kind::kAnti || node_.join == Kind::kLeft || node_.join == Kind::kFull;
   }
 
-  void PushFilters() {
-    for (size_t i = 0; i < node_.left_keys.size(); ++i) {
-      const std::optional<size_t> slot = SlotOfPlainColumn(*node_.left_keys[i]);
+  void PushFilters(const std::vector<sql::ExprPtr>& keys, Operator* side) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const std::optional<size_t> slot = SlotOfPlainColumn(*keys[i]);
       if (!slot || !IsHeldAsInteger(node_.key_types[i])) continue;
-      filters_.push_back({i, {.filter = {}, .constant = node_.right_params.empty()}});
-      if (!left_source_->OfferFilter({&filters_.back().keys, *slot})) filters_.pop_back();
+      filters_.push_back(
+          {i, {.filter = {}, .constant = left_first_ || node_.right_params.empty()}});
+      if (!side->OfferFilter({&filters_.back().keys, *slot})) filters_.pop_back();
     }
+  }
+
+  // At the first opening, reads the left side ahead and, if that is small, makes filters of its
+  // keys. Returns true if it is empty. Later openings may have other left rows, so they drop the
+  // filters and the table that was built with them, once.
+  SqlResult<bool> FilterByLeft() {
+    auto& left = static_cast<ReadAhead&>(*left_source_);
+    if (std::exchange(opened_, true) || stops_early_) {
+      left.Forget();
+      for (auto& [column, keys] : filters_) {
+        if (!keys.filter.restricts()) continue;
+        keys.filter = sql::JoinFilter();
+        ++keys.builds;
+        reusable_ = false;
+      }
+      return false;
+    }
+    SQL_ASSIGN_OR_RETURN(const bool whole, left.Fill(state_->work_memory() / 2));
+    if (whole && left.rows().size() == 0) return true;
+    for (auto& [column, keys] : filters_) {
+      const std::optional<size_t> slot = SlotOfPlainColumn(*node_.left_keys[column]);
+      if (!whole || !slot) continue;
+      keys.filter = FilterOfColumn(left.rows(), *slot, state_->work_memory() / 4);
+      ++keys.builds;
+      SQL_RETURN_IF_ERROR(filter_memory_.Charge(keys.filter.bytes()));
+    }
+    return false;
   }
 
   // Makes the filters of the table's keys. If `more_follow`, they get room for any further keys.
   SqlStatus FillFilters(bool more_follow) {
     constexpr size_t kRowsPerCheck = 8192;
+    if (left_first_) return {};
     filter_memory_.ReleaseAll();
     for (auto& [column, keys] : filters_) {
       int64_t min = more_follow ? INT64_MIN : INT64_MAX, max = more_follow ? INT64_MAX : INT64_MIN;
@@ -150,7 +202,7 @@ class HashJoinOp final : public PairJoin {
           continue;
         }
         for (auto& [column, of_column] : filters_) {
-          if (hash) of_column.filter.Add(keys[i][column].int_value());
+          if (hash && !left_first_) of_column.filter.Add(keys[i][column].int_value());
         }
         SQL_RETURN_IF_ERROR(DeferRight(hash, stored_.data()));
       }
@@ -256,7 +308,9 @@ class HashJoinOp final : public PairJoin {
   }
 
   const planner::HashJoin& node_;
-  std::list<KeyFilter> filters_;  // the left side borrows them
+  const bool left_first_;         // left_source_ is then a ReadAhead
+  std::list<KeyFilter> filters_;  // the side that is read later borrows them
+  bool opened_ = false, stops_early_ = false;
   OperatorPtr left_source_;
   OperatorPtr right_source_;
   BatchedInput left_;

@@ -42,7 +42,13 @@ SqlStatus IndexLookups::Start(sql::RowBatch keys, bool many) {
 
 SqlStatus IndexLookups::StartPoints() {
   scanned_ = keys_.size();
+  repeats_.resize(keys_.size());
+  Bytes previous;
   for (uint32_t left = 0; left < keys_.size(); ++left) {
+    // A volatile filter has to be tested for each left row.
+    repeats_[left] = left > 0 && state_->allows_batches() && keys_[left] == previous;
+    if (repeats_[left]) continue;
+    previous = keys_[left];
     if (keys_[left].empty()) continue;
     wanted_.push_back(std::move(keys_[left]));
     wanted_lefts_.push_back(left);
@@ -87,7 +93,10 @@ SqlResult<size_t> IndexLookups::FindPairs(size_t from, std::vector<JoinPair>* pa
     SQL_ASSIGN_OR_RETURN(const sql::RowBatch rows,
                          selector_.Select(std::span(found_).subspan(selected_)));
     for (size_t i = 0; i < rows.size(); ++i) {
-      pairs->push_back({found_lefts_[selected_ + selector_.PositionOf(i)], 0, rows[i]});
+      uint32_t left = found_lefts_[selected_ + selector_.PositionOf(i)];
+      do {
+        pairs->push_back({left++, 0, rows[i]});
+      } while (left < repeats_.size() && repeats_[left]);
     }
     selected_ += selector_.taken();
   }

@@ -47,7 +47,8 @@ class IndexLookups {
   const bool stops_at_match_;
   const IndexKeys index_keys_;
   RowSelector selector_;
-  std::vector<Bytes> keys_;  // one for each left row; empty if it can match nothing
+  std::vector<Bytes> keys_;    // one for each left row; empty if it can match nothing
+  std::vector<bool> repeats_;  // by points: the left row shares the look-up of the one before
 
   // Reading one row at a time.
   bool walks_ = false;

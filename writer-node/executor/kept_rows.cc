@@ -1,4 +1,4 @@
-// Operators that keep rows to read them again: Materialize, HashIndex and those of WITH.
+// Operators that keep rows to read them again: Materialize and those of WITH.
 #include <memory>
 #include <utility>
 
@@ -29,75 +29,6 @@ class MaterializeOp final : public Operator {
   LazyRows rows_;
   LazyRowsCursor cursor_;
   ChangeDetector params_;
-};
-
-// Scans the first time, which may be the only one, and whenever the table would be too large.
-class HashIndexOp final : public Operator {
- public:
-  HashIndexOp(ExecState* state, const planner::HashIndex& node)
-      : state_(state),
-        node_(node),
-        child_(Build(state, *node.child)),
-        table_(MakeRowMap<std::vector<Row>>(node.key_types)),
-        equal_(node.key_types),
-        memory_(state) {}
-
-  SqlStatus Open() override {
-    if (++openings_ == 2) SQL_RETURN_IF_ERROR(Load());
-    SQL_RETURN_IF_ERROR(state_->EvalAll(node_.probes, nullptr, &probe_));
-    scanning_ = !loaded_ && !HasNull(probe_);
-    if (scanning_) return child_->Open();
-    const auto found = HasNull(probe_) ? table_.end() : table_.find(probe_);
-    matches_ = found == table_.end() ? nullptr : &found->second;
-    position_ = 0;
-    return {};
-  }
-
-  SqlResult<bool> Next(Row* row) override {
-    while (scanning_) {
-      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(row));
-      if (!more) return false;
-      SQL_RETURN_IF_ERROR(state_->EvalAll(node_.keys, row->data(), &key_));
-      if (equal_(key_, probe_)) return true;
-    }
-    SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    if (matches_ == nullptr || position_ == matches_->size()) return false;
-    *row = (*matches_)[position_++];
-    return true;
-  }
-
- private:
-  SqlStatus Load() {
-    SQL_RETURN_IF_ERROR(child_->Open());
-    const size_t budget = state_->free_memory() / 4;
-    for (Row row;;) {
-      SQL_ASSIGN_OR_RETURN(const bool more, child_->Next(&row));
-      loaded_ = !more;
-      if (!more) return {};
-      SQL_RETURN_IF_ERROR(state_->EvalAll(node_.keys, row.data(), &key_));
-      if (HasNull(key_)) continue;
-      const size_t bytes = MemoryOf(row) + MemoryOf(key_) + kHashEntryBytes;
-      if (memory_.bytes() + bytes > budget || state_->ShouldSpill(memory_.bytes(), budget)) break;
-      SQL_RETURN_IF_ERROR(memory_.Charge(bytes));
-      table_[key_].push_back(row);
-    }
-    table_.clear();
-    memory_.ReleaseAll();
-    return {};
-  }
-
-  ExecState* const state_;
-  const planner::HashIndex& node_;
-  OperatorPtr child_;
-  RowMap<std::vector<Row>> table_;
-  const RowEqual equal_;
-  MemoryAccount memory_;
-  uint64_t openings_ = 0;
-  bool loaded_ = false;
-  bool scanning_ = false;
-  Row probe_, key_;
-  const std::vector<Row>* matches_ = nullptr;
-  size_t position_ = 0;
 };
 
 class CteScanOp final : public Operator {
@@ -265,9 +196,6 @@ class WorkTableScanOp final : public Operator {
 
 OperatorPtr MakeOperator(ExecState* state, const planner::Materialize& node) {
   return std::make_unique<MaterializeOp>(state, node);
-}
-OperatorPtr MakeOperator(ExecState* state, const planner::HashIndex& node) {
-  return std::make_unique<HashIndexOp>(state, node);
 }
 OperatorPtr MakeOperator(ExecState* state, const planner::CteScan& node) {
   return std::make_unique<CteScanOp>(state, node);

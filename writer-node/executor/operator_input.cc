@@ -43,6 +43,17 @@ SqlResult<sql::RowBatch> OperatorInput::Stream() {
   return Read(gathered_ >= kSingleRows && state_->allows_batches());
 }
 
+bool LeavesSlotNull(const planner::PlanNode* node, size_t slot) {
+  if (node == nullptr) return false;
+  const std::vector<bool>* needed = nullptr;
+  if (node->kind == planner::NodeKind::kTableScan) {
+    needed = &static_cast<const planner::TableScan*>(node)->needed;
+  } else if (node->kind == planner::NodeKind::kIndexScan) {
+    needed = &static_cast<const planner::IndexScan*>(node)->needed;
+  }
+  return needed != nullptr && slot < needed->size() && !(*needed)[slot];
+}
+
 void MarkSlotsRead(const planner::Plan& plan, const sql::Expr& expr, std::vector<bool>* slots) {
   if (expr.kind == sql::ExprKind::kColumn) (*slots)[expr.slot] = true;
   if (expr.kind == sql::ExprKind::kSubplan) {

@@ -34,6 +34,9 @@ class OperatorInput {
   bool ended_ = false;
 };
 
+// Returns whether the node, which may be null, leaves this slot NULL because nobody needs it.
+bool LeavesSlotNull(const planner::PlanNode* node, size_t slot);
+
 // Sets slots[i] for each slot i that the expression reads, also through its sub-selects.
 void MarkSlotsRead(const planner::Plan& plan, const sql::Expr& expr, std::vector<bool>* slots);
 

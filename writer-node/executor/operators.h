@@ -46,9 +46,11 @@ OperatorPtr MakeOperator(ExecState* state, const planner::WindowAgg& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::SetOp& node);
 OperatorPtr MakeMergeAppend(ExecState* state, const planner::SetOp& node);
 
+// hash_index.cc
+OperatorPtr MakeOperator(ExecState* state, const planner::HashIndex& node);
+
 // kept_rows.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::Materialize& node);
-OperatorPtr MakeOperator(ExecState* state, const planner::HashIndex& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::CteScan& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::FinishWith& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::RecursiveUnion& node);

@@ -6,22 +6,6 @@
 #include "writer-node/executor/operator_input.h"
 
 namespace borealis::executor {
-namespace {
-
-// Returns whether the node leaves this slot of its rows NULL because nobody needs it.
-bool LeavesSlotNull(const planner::PlanNode* node, size_t slot) {
-  if (node == nullptr) return false;
-  const std::vector<bool>* needed = nullptr;
-  if (node->kind == planner::NodeKind::kTableScan) {
-    needed = &static_cast<const planner::TableScan*>(node)->needed;
-  } else if (node->kind == planner::NodeKind::kIndexScan) {
-    needed = &static_cast<const planner::IndexScan*>(node)->needed;
-  }
-  return needed != nullptr && slot < needed->size() && !(*needed)[slot];
-}
-
-}  // namespace
-
 PairJoin::PairJoin(ExecState* state, const planner::JoinNode& node, const planner::PlanNode* right,
                    size_t right_width)
     : state_(state),

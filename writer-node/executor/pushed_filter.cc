@@ -21,6 +21,20 @@ std::optional<size_t> SlotOfPlainColumn(const sql::Expr& expr) {
   return widens ? SlotOfPlainColumn(*inner.args[0]) : std::nullopt;
 }
 
+sql::JoinFilter FilterOfColumn(const sql::RowArena& rows, size_t slot, size_t bytes_max) {
+  int64_t min = INT64_MAX, max = INT64_MIN;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    if (rows[i][slot].is_null()) continue;
+    min = std::min(min, rows[i][slot].int_value());
+    max = std::max(max, rows[i][slot].int_value());
+  }
+  sql::JoinFilter filter(min, std::max(min, max), rows.size(), bytes_max);
+  for (size_t i = 0; i < rows.size(); ++i) {
+    if (!rows[i][slot].is_null()) filter.Add(rows[i][slot].int_value());
+  }
+  return filter;
+}
+
 std::vector<size_t> ScanFilters::Slots() const {
   std::vector<size_t> slots;
   for (const Entry& entry : filters_) {

@@ -11,15 +11,16 @@
 #include <vector>
 
 #include "common/sql/batch/join_filter.h"
+#include "common/sql/batch/row_batch.h"
 #include "common/sql/expr.h"
 
 namespace borealis::executor {
 
-// Belongs to a hash join, which changes it only before it opens its probe side.
+// Belongs to a hash join, which changes it only before it opens the side that it filters.
 struct BuildKeys {
   sql::JoinFilter filter;
   uint64_t builds = 0;    // an operator that keeps filtered rows reads them again if this changes
-  bool constant = false;  // the build side reads no internal parameter, so it seldom does
+  bool constant = false;  // it does not change with each opening of the join
 };
 
 struct PushedFilter {
@@ -31,6 +32,9 @@ struct PushedFilter {
 
 // Returns the slot of the column whose value the expression yields unchanged, if there is one.
 std::optional<size_t> SlotOfPlainColumn(const sql::Expr& expr);
+
+// Returns a filter of the integers at that slot of the rows.
+sql::JoinFilter FilterOfColumn(const sql::RowArena& rows, size_t slot, size_t bytes_max);
 
 // The filters of one scan. One that drops few rows is switched off, and tried again much later.
 class ScanFilters {
