@@ -5,6 +5,13 @@
 
 namespace borealis::executor {
 
+SubplanCache::SubplanCache(ExecState* state, const planner::Subplan& subplan)
+    : state_(state), subplan_(subplan), memory_(state) {
+  if (state->context.session == nullptr) return;
+  const auto enabled = state->context.session->GetSetting("enable_memoize", true);
+  stopped_ = enabled.ok() && *enabled == "off";
+}
+
 const Datum* SubplanCache::Find() {
   constexpr size_t kValueBytesMax = 1024;
   key_.clear();

@@ -13,8 +13,7 @@ namespace borealis::executor {
 class SubplanCache {
  public:
   // Borrows both.
-  SubplanCache(ExecState* state, const planner::Subplan& subplan)
-      : state_(state), subplan_(subplan), memory_(state) {}
+  SubplanCache(ExecState* state, const planner::Subplan& subplan);
 
   // Returns the result for the parameters as they are bound now, or null.
   const Datum* Find();

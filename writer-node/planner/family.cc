@@ -175,6 +175,7 @@ class FamilyPlanner {
     node_->family = from.family;
     node_->keeps_rows = planner.used_.contains(from.system_columns[1].id) ||
                         planner.whole_rows_.contains(from.columns[0].id);
+    planner.reads_member_rows_ |= node_->keeps_rows;
     node_->scans.resize(from.family->members.size());
     node_->rows = node_->cost = 0;
     planner.NoteAccess(from.table);

@@ -107,6 +107,25 @@ bool RepeatsColumn(const JoinGraph& graph) {
   });
 }
 
+// Returns whether a condition of an inner leaf asks for NULL in a column of its primary key.
+bool AsksForMissingNull(const JoinLeaf& leaf) {
+  const binder::From* from = leaf.table();
+  if (leaf.kind != JoinKind::kInner || from == nullptr || from->family != nullptr ||
+      from->table->is_virtual)
+    return false;
+  return std::ranges::any_of(leaf.own, [from](const Conjunct* conjunct) {
+    const sql::Expr& e = *conjunct->expr;
+    if (e.kind != sql::ExprKind::kIsNull || e.negated || e.all) return false;
+    const auto found =
+        std::ranges::find(from->columns, ColumnIdOf(*e.args[0]), &binder::BoundColumn::id);
+    if (found == from->columns.end()) return false;
+    const ColumnId column =
+        from->table->columns[static_cast<size_t>(found - from->columns.begin())].id;
+    return std::ranges::count(from->table->primary.columns, column, &catalog::IndexColumn::column) >
+           0;
+  });
+}
+
 class ConditionDeriver {
  public:
   ConditionDeriver(Planner& planner, JoinGraph* graph)
@@ -215,6 +234,10 @@ class ConditionDeriver {
 void ImproveJoinGraph(Planner& planner, const std::set<int>* wanted, JoinGraph* graph) {
   if (graph->leaves.size() > 1 && wanted != nullptr) RemoveUnusedJoins(planner, *wanted, graph);
   if (graph->leaves.size() > 1 || RepeatsColumn(*graph)) ConditionDeriver(planner, graph).Run();
+  if (std::ranges::any_of(graph->leaves, AsksForMissingNull)) {
+    const sql::Expr& never = *planner.made_exprs_.emplace_back(sql::MakeBool(false));
+    graph->conditions.push_back(graph->AddConjunct(*planner.statement_, never));
+  }
 }
 
 }  // namespace borealis::planner

@@ -153,7 +153,30 @@ bool KeyKeepsValue(const sql::Type& type) {
 
 }  // namespace
 
-bool IndexPathFinder::EntriesSuffice(const catalog::IndexDescriptor& index) const {
+// Returns whether the statement reads the column nowhere but in these conditions, which are its own
+// expressions or copies. Statements that lock or change rows read more than their expressions show.
+bool IndexPathFinder::IsReadOnlyBy(int id, const Conditions& conditions) const {
+  const binder::Statement& statement = *planner_.statement_;
+  if (conditions.empty() || statement.modify != nullptr || !statement.ctes.empty() ||
+      !planner_.whole_rows_.empty() || planner_.reads_member_rows_) {
+    return false;
+  }
+  std::set<const sql::Expr*> known;
+  for (const sql::Expr* condition : conditions) {
+    sql::Visit(*condition, [&known](const sql::Expr& e) { return known.insert(&e).second; });
+  }
+  bool only = true;
+  binder::ForEachExpr(statement.select.get(), [&](ExprPtr* expr) {
+    planner_.CheckCancel();
+    binder::VisitColumns(statement, **expr, [&](const sql::Expr& column) {
+      only = only && (static_cast<int>(column.slot) != id || known.contains(&column));
+    });
+  });
+  return only;
+}
+
+bool IndexPathFinder::EntriesSuffice(const catalog::IndexDescriptor& index,
+                                     const Conditions& implied) const {
   const catalog::TableDescriptor& table = *from_.table;
   std::vector<bool> held(from_.columns.size());
   for (const auto* parts : {&index.columns, &table.primary.columns}) {
@@ -166,7 +189,8 @@ bool IndexPathFinder::EntriesSuffice(const catalog::IndexDescriptor& index) cons
     }
   }
   for (size_t i = 0; i < held.size(); ++i) {
-    if (!held[i] && planner_.NeedsColumn(from_, i)) return false;
+    if (!held[i] && planner_.NeedsColumn(from_, i) && !IsReadOnlyBy(from_.columns[i].id, implied))
+      return false;
   }
   return true;
 }
@@ -254,18 +278,26 @@ std::optional<IndexMatch> IndexPathFinder::Match(const BoundIndex& index,
                 std::find(is_null.begin(), is_null.end(), true) == is_null.end();
   Conditions used = match.exact;
   if (like != nullptr) used.push_back(like);
-  Estimate(index, std::move(used), &match);
+  Conditions implied;
+  for (size_t i = 0; index.predicate != nullptr && i < conditions.whole; ++i) {
+    ExprPtr folded = sql::Clone(*conditions.all[i]);
+    sql::FoldConstants(&folded);
+    if (binder::Implies(*index.predicate, *folded)) implied.push_back(conditions.all[i]);
+  }
+  Estimate(index, std::move(used), implied, &match);
   return match;
 }
 
-void IndexPathFinder::Estimate(const BoundIndex& index, Conditions used, IndexMatch* match) const {
+void IndexPathFinder::Estimate(const BoundIndex& index, Conditions used, const Conditions& implied,
+                               IndexMatch* match) const {
   if (index.predicate != nullptr) used.push_back(index.predicate.get());
   match->restricts = !used.empty();
   const IndexRange& range = match->range;
   const bool primary = index.descriptor->id == from_.table->primary.id;
   // A point get always reads the row.
   match->index_only = !primary && !match->point && planner_.options_.enable.indexonlyscan &&
-                      EntriesSuffice(*index.descriptor);
+                      EntriesSuffice(*index.descriptor, implied);
+  match->exact.insert(match->exact.end(), implied.begin(), implied.end());
   const double values = range.any_position < 0 ? 1
                         : range.any_is_array   ? ArrayLength(*range.any[0]).value_or(kArrayRanges)
                                                : static_cast<double>(range.any.size());
@@ -280,7 +312,8 @@ void IndexPathFinder::Estimate(const BoundIndex& index, Conditions used, IndexMa
   // Ranges that lie close together are read in one pass over the index.
   const double seeks = std::min(values * costs_.range, costs_.range + rows_ * costs_.entry);
   const bool nearly_all = used.empty() || (range.not_null && used.size() == 1 && share > 0.5);
-  match->cost = seeks + match->rows * each * (nearly_all ? costs_.growth : 1);
+  const double grown = nearly_all ? rows_ * (costs_.growth - 1) * costs_.row : 0;
+  match->cost = seeks + match->rows * each + grown;
 }
 
 // A skip scan searches the index once under each value of its first column.
@@ -288,7 +321,7 @@ void IndexPathFinder::AddSkipScan(const BoundIndex& index, const Conjunction& co
                                   std::vector<IndexPath>* paths) const {
   if (index.keys.size() < 2 || index.keys[0]->kind != ExprKind::kColumn || !costs_.analyzed) return;
   std::optional<IndexMatch> match = Match(index, conditions, 1);
-  if (!match || match->exact.size() <= (match->range.not_null ? 1 : 0)) return;
+  if (!match || (match->fixed.empty() && !match->range.lower && !match->range.upper)) return;
   const int first = from_.table->ColumnPosition(index.descriptor->columns[0].column);
   const auto values = static_cast<double>(match->range.any.size());
   match->cost += DistinctValues(planner_, from_, first) * (2 + values) * costs_.range;
@@ -329,6 +362,7 @@ void IndexPathFinder::AddOrPaths(const sql::Expr& any_of, const Conjunction& oth
 std::vector<IndexPath> IndexPathFinder::FindAll(const Conditions& conditions) {
   Conjunction all;
   AddConditions(conditions, true, &all);
+  all.whole = all.all.size();
   std::vector<IndexPath> paths(1);
   indexes_.clear();
   const catalog::TableDescriptor& table = *from_.table;

@@ -52,12 +52,16 @@ class IndexPathFinder {
   struct Conjunction {
     std::vector<const sql::Expr*> all;
     std::vector<KeyCondition> keyed;
+    size_t whole = 0;  // so many of `all` need no test if a partial index's predicate implies them
   };
 
   // Returns null for an index that cannot be used. The planner keeps the result.
   const BoundIndex* FindIndex(const catalog::IndexDescriptor& index) const;
   std::optional<BoundIndex> BindIndex(const catalog::IndexDescriptor& index) const;
-  bool EntriesSuffice(const catalog::IndexDescriptor& index) const;
+  // `implied` are conditions that the index's predicate implies, and that will not be tested.
+  bool EntriesSuffice(const catalog::IndexDescriptor& index,
+                      const std::vector<const sql::Expr*>& implied) const;
+  bool IsReadOnlyBy(int id, const std::vector<const sql::Expr*>& conditions) const;
   // Returns whether the index has all rows that satisfy the conditions.
   static bool Covers(const BoundIndex& index, const std::vector<const sql::Expr*>& conditions);
   std::optional<IndexSearch> Search(const std::vector<const BoundIndex*>& indexes,
@@ -72,7 +76,7 @@ class IndexPathFinder {
   void AddSkipScan(const BoundIndex& index, const Conjunction& conditions,
                    std::vector<IndexPath>* paths) const;
   void Estimate(const BoundIndex& index, std::vector<const sql::Expr*> used,
-                IndexMatch* match) const;
+                const std::vector<const sql::Expr*>& implied, IndexMatch* match) const;
   void AddOrPaths(const sql::Expr& any_of, const Conjunction& others,
                   std::vector<IndexPath>* paths) const;
 

@@ -23,8 +23,16 @@ bool FollowsNull(const sql::Expr& e, const std::set<int>& ids) {
 }
 
 // Returns whether the condition cannot be true when all the columns are NULL.
-bool RejectsNull(const sql::Expr& e, const std::set<int>& ids) {
-  const auto rejects = [&](const ExprPtr& arg) { return RejectsNull(*arg, ids); };
+bool RejectsNull(const binder::Statement& statement, const sql::Expr& e, const std::set<int>& ids) {
+  const auto rejects = [&](const ExprPtr& arg) { return RejectsNull(statement, *arg, ids); };
+  if (e.kind == sql::ExprKind::kSubplan && !e.negated) {
+    const binder::Query& query = *statement.subqueries[e.slot].query;
+    if (e.subplan_kind == sql::SubplanKind::kExists) {
+      return IsSelectFromWhere(query) && query.where != nullptr && rejects(query.where);
+    }
+    return e.subplan_kind == sql::SubplanKind::kAny && e.args.size() == 1 && e.function->strict &&
+           FollowsNull(*e.args[0], ids);
+  }
   if (e.kind == sql::ExprKind::kAnd) return std::ranges::any_of(e.args, rejects);
   if (e.kind == sql::ExprKind::kOr) return std::ranges::all_of(e.args, rejects);
   const bool not_null = e.kind == sql::ExprKind::kIsNull && e.negated;
@@ -99,7 +107,8 @@ class GraphBuilder {
   bool RejectsNullsOf(const binder::From& from) const {
     std::set<int> ids;
     binder::DefinedColumns(from, &ids);
-    return std::ranges::any_of(where_, [&](const sql::Expr* e) { return RejectsNull(*e, ids); });
+    return std::ranges::any_of(
+        where_, [&](const sql::Expr* e) { return RejectsNull(statement_, *e, ids); });
   }
 
   void AddItem(const binder::From& from) {

@@ -16,7 +16,6 @@ struct PlanSwitches {
   bool incremental_sort = true;
   bool hashagg = true;
   bool material = true;
-  bool memoize = true;
   bool partition_pruning = true;
 
   bool operator==(const PlanSwitches&) const = default;

@@ -131,6 +131,7 @@ class Planner {
   std::vector<Context*> contexts_;
   std::set<int> used_;  // numbers read anywhere
   bool has_effects_ = false;
+  bool reads_member_rows_ = false;  // a FamilyScan keeps whole rows
   int depth_ = 0;
   int estimate_depth_ = 0;
   std::map<const binder::Query*, std::array<double, 3>> estimates_;  // rows, cost, start-up cost

@@ -71,7 +71,13 @@ std::optional<SortRequest> GroupingRequest(Planner& planner, const binder::Query
   SortRequest request;
   request.hashes = true;
   bool follows = !query.distinct && query.windows.empty() && !outputs.any_order;
-  for (size_t i = 0; follows && i < outputs.columns.size(); ++i) {
+  std::vector<const sql::Expr*> keys;
+  for (const binder::GroupKey& key : query.group_by) {
+    if (!key.dependent) keys.push_back(key.expr.get());
+  }
+  // Columns that follow all keys cannot change the order of the groups.
+  for (size_t i = 0; follows && i < outputs.columns.size() && request.columns.size() < keys.size();
+       ++i) {
     OrderedColumn column = outputs.columns[i];
     const sql::Expr& output = OutputAt(query, column.id);
     const int id = output.kind == sql::ExprKind::kColumn ? static_cast<int>(output.slot) : -1;
@@ -82,10 +88,6 @@ std::optional<SortRequest> GroupingRequest(Planner& planner, const binder::Query
   }
   if (follows) request.wanted_rows = outputs.wanted_rows;
   if (!follows) request.columns.clear();
-  std::vector<const sql::Expr*> keys;
-  for (const binder::GroupKey& key : query.group_by) {
-    if (!key.dependent) keys.push_back(key.expr.get());
-  }
   AddGroupKeys(planner, query, keys, &request);
   if (query.having != nullptr && request.limited()) {
     request.wanted_rows /= std::max(0.01, ConditionShare(planner, {}, *query.having));

@@ -25,8 +25,6 @@ inline constexpr SwitchSetting kSwitchSettings[] = {
     {"enable_indexscan", &planner::PlanSwitches::indexscan, "Lets the planner use index scans."},
     {"enable_material", &planner::PlanSwitches::material,
      "Lets the planner keep the inner rows of a nested loop."},
-    {"enable_memoize", &planner::PlanSwitches::memoize,
-     "Lets the planner keep the results of repeated look-ups."},
     {"enable_mergejoin", &planner::PlanSwitches::mergejoin, "Lets the planner use merge joins."},
     {"enable_nestloop", &planner::PlanSwitches::nestloop,
      "Lets the planner use nested loops and lookup joins."},

@@ -293,6 +293,8 @@ void AddPlannerSettings(std::vector<SettingDefinition>* all) {
   for (const SwitchSetting& setting : kSwitchSettings) {
     all->push_back(BoolSetting(kOther, setting.name, true, setting.description));
   }
+  all->push_back(BoolSetting(kOther, "enable_memoize", true,
+                             "Lets correlated sub-selects reuse their results."));
   for (const std::string_view name :
        {"enable_async_append", "enable_gathermerge", "enable_parallel_append",
         "enable_parallel_hash", "enable_tidscan", "geqo", "parallel_leader_participation",
