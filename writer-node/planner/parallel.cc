@@ -16,6 +16,7 @@ constexpr double kParallelStartCost = 40000;
 constexpr double kParallelReadCost = 0.25;
 constexpr double kReturnedRowCost = 0.25, kReturnedWidthCost = 0.75;
 constexpr double kFewGroups = 1000;
+constexpr double kComputedGroupShare = 0.01;
 constexpr double kRowsPerPiece = 262144;  // of column segments
 
 TableAccess* AccessOfNode(PlanNode* node) {
@@ -46,11 +47,21 @@ struct Use {
   bool to_the_end = true;  // all of them are read
 };
 
+// Returns the number of groups to expect. The estimate for a computed key is that of its columns,
+// which for the usual ones, such as a month or a remainder, is far too high.
+double ExpectedGroups(const Aggregate& aggregate, double input_rows) {
+  const bool computed = std::ranges::any_of(aggregate.keys, [](const ExprPtr& key) {
+    return key->kind != sql::ExprKind::kColumn && key->kind != sql::ExprKind::kRelabel;
+  });
+  return computed ? std::min(aggregate.rows, input_rows * kComputedGroupShare) : aggregate.rows;
+}
+
 void ChooseParallel(const PlanNode& node, const Consumer& consumer, Use use, TableAccess* scan) {
   // Merging a group costs the writer more than adding a row does.
   const Aggregate* const aggregate = consumer.aggregate();
-  const bool grouped = aggregate != nullptr && !aggregate->sorted &&
-                       (aggregate->rows < kFewGroups || aggregate->rows < node.rows / 2);
+  const bool grouped =
+      aggregate != nullptr && !aggregate->sorted &&
+      (aggregate->rows < kFewGroups || ExpectedGroups(*aggregate, node.rows) < node.rows / 2);
   scan->parallel = ParallelScan::kPossible;
   const bool large = use.to_the_end && scan->scanned_rows >= kParallelStartCost;
   if (!grouped && !large) return;
@@ -126,8 +137,10 @@ double ReturnedRows(const PlanNode& node, const TableAccess& scan, const Consume
   // Each piece may return its own top rows, or all groups.
   const double pieces = std::max(1.0, scan.scanned_rows / kRowsPerPiece);
   if (sent.reduction == fragment::Reduction::kTop) return std::min(passing, sent.limit * pieces);
-  const bool estimated = sent.aggregates || consumer.aggregate() == nullptr;
-  return std::min(passing, estimated ? consumer.node->rows * pieces : passing / 2);
+  const Aggregate* const aggregate = consumer.aggregate();
+  if (aggregate == nullptr) return std::min(passing, consumer.node->rows * pieces);
+  return sent.aggregates ? std::min(passing, ExpectedGroups(*aggregate, node.rows) * pieces)
+                         : passing / 2;
 }
 
 ColumnMark ColumnMarkOf(const catalog::TableDescriptor& table) {
