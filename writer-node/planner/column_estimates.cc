@@ -133,6 +133,13 @@ double DistinctAfterFilter(double distinct, double rows, double kept) {
   return std::clamp(distinct * (1 - missed), 1.0, std::max(1.0, kept));
 }
 
+double SharedDomain(Planner& planner, const ValueEstimate& a, const ValueEstimate& b) {
+  if (a.distinct < b.distinct) return SharedDomain(planner, b, a);
+  if (b.position < 0 || a.position < 0) return a.distinct;
+  return std::max(b.distinct, a.distinct * ShareWithinRange(planner, *a.table, a.position, *b.table,
+                                                            b.position));
+}
+
 double CommonValueShare(Planner& planner, const ValueEstimate& a, const ValueEstimate& b) {
   if (a.position < 0 || b.position < 0) return 0;
   const std::map<Bytes, double> left = CommonValues(planner, *a.table, a.position);

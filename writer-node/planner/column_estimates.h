@@ -25,6 +25,8 @@ ValueEstimate EstimateValues(Planner& planner, Items items, const sql::Expr& exp
 // Returns how many of `distinct` values remain in `kept` of `rows` rows.
 double DistinctAfterFilter(double distinct, double rows, double kept);
 
+// Returns among how many values those of an equality's sides are expected to lie.
+double SharedDomain(Planner& planner, const ValueEstimate& a, const ValueEstimate& b);
 // Returns the share of all pairs of rows in which two columns have the same common value.
 double CommonValueShare(Planner& planner, const ValueEstimate& a, const ValueEstimate& b);
 

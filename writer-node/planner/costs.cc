@@ -9,10 +9,10 @@
 namespace borealis::planner {
 namespace {
 
-constexpr ReadCosts kPoolCosts{.row = 1, .entry = 2, .fetch = 14, .range = 40};
+constexpr ReadCosts kPoolCosts{.row = 1, .entry = 2, .fetch = 14, .range = 25};
 constexpr ReadCosts kMissCosts{.row = 12, .entry = 8, .fetch = 100, .range = 3000};
 // Even a table that fits is not in the pool at all times.
-constexpr double kMissShareMin = 0.005;
+constexpr double kMissShareMin = 0.003;
 constexpr double kScannedRowsMin = 1000, kUnanalyzedScannedRows = 10'000;
 
 constexpr double kOperatorCost = 0.15, kRoutineCost = 50, kHashedSubplanCost = 2;

@@ -187,7 +187,8 @@ bool JoinMethods::Join(const JoinPlans& left, const JoinPlans& right, JoinPlans*
 
 void JoinMethods::JoinPlansOf(const JoinPlans& left, const JoinPlan& right, bool direct,
                               JoinPlans* out) {
-  model_.Describe(left.leaves, right.leaves, right.leaf, direct, &facts_);
+  model_.Describe({left.leaves, left.rows}, {right.leaves, right.estimate.rows}, right.leaf, direct,
+                  &facts_);
   const JoinLeaf* leaf =
       right.leaf < 0 ? nullptr : &model_.graph().leaves[static_cast<size_t>(right.leaf)];
   const JoinKind kind = direct ? leaf->kind : JoinKind::kInner;

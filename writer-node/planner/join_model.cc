@@ -181,31 +181,38 @@ void JoinModel::ForEachApplying(const LeafSet& left, const LeafSet& right, int s
   }
 }
 
-// The side with fewer values is taken to have only values of the other. A condition on the side
-// with more is taken to keep those that both have, as queries ask for what exists: a year of a
-// calendar of 200 finds a fifth of five years' sales, not a 200th.
-std::optional<JoinKey> JoinModel::KeyOf(int number, const LeafSet& left, const LeafSet& right,
+// A condition on the side with more values is taken to keep those within the other's range, as
+// queries ask for what exists: a year of a calendar of 200 finds a fifth of five years' sales, not
+// a 200th.
+std::optional<JoinKey> JoinModel::KeyOf(int number, JoinedLeaves left, JoinedLeaves right,
                                         JoinFacts* facts) {
   const JoinPredicate& predicate = predicates_[static_cast<size_t>(number)];
   JoinKey key{number};
-  double domain = kAllRows, left_kept = kAllRows, right_kept = kAllRows;
+  double left_kept = left.rows, right_kept = right.rows;
+  double left_domain = kAllRows, right_domain = kAllRows;
   for (const KeySide& side : predicate.sides) {
-    const bool on_left = side.leaves.IsWithin(left);
-    if (!on_left && !side.leaves.IsWithin(right)) continue;
+    const bool on_left = side.leaves.IsWithin(left.leaves);
+    if (!on_left && !side.leaves.IsWithin(right.leaves)) continue;
     const KeySide*& first = on_left ? key.left : key.right;
     double& kept = on_left ? left_kept : right_kept;
+    double& domain = on_left ? left_domain : right_domain;
     if (first == nullptr) first = &side;
-    const double most = side.narrowing.IsWithin(on_left ? left : right) ? side.narrowed : kAllRows;
-    kept = std::min({kept, side.kept, most});
-    domain = std::min({domain, side.values.distinct, most});
+    const bool narrowed = side.narrowing.IsWithin(on_left ? left.leaves : right.leaves);
+    domain = std::min({domain, side.values.distinct, narrowed ? side.narrowed : kAllRows});
+    kept = std::min({kept, side.kept, domain});
   }
   if (key.left == nullptr || key.right == nullptr) return std::nullopt;
   if (predicate.implied) return key;
-  domain = std::max({domain, left_kept, right_kept});
-  const auto [common, is_new] = common_shares_.try_emplace(std::minmax(key.left, key.right));
-  if (is_new) common->second = CommonValueShare(planner_, key.left->values, key.right->values);
+  const auto [entry, is_new] = pairs_.try_emplace(std::minmax(key.left, key.right));
+  PairFacts& pair = entry->second;
+  if (is_new) {
+    pair = {SharedDomain(planner_, key.left->values, key.right->values),
+            CommonValueShare(planner_, key.left->values, key.right->values)};
+  }
+  const double domain = std::max(
+      {std::min(pair.domain, std::max(left_domain, right_domain)), left_kept, right_kept, 1.0});
   const double present = (1 - key.left->values.null_share) * (1 - key.right->values.null_share);
-  key.share = std::max({present / domain, common->second, 1 / kEstimateMax});
+  key.share = std::max({present / domain, pair.common_share, 1 / kEstimateMax});
   facts->found_share = std::min(facts->found_share, right_kept / domain);
   return key;
 }
@@ -235,26 +242,27 @@ double JoinModel::CombinedShare(const std::vector<JoinKey>& keys, const LeafSet&
   return least * std::sqrt(others);
 }
 
-void JoinModel::Describe(const LeafSet& left, const LeafSet& right, int single, bool direct,
+void JoinModel::Describe(JoinedLeaves left, JoinedLeaves right, int single, bool direct,
                          JoinFacts* facts) {
   facts->keys.clear();
   *facts = {std::move(facts->keys)};
-  ForEachApplying(left, right, single, direct, [&](int number, size_t position, bool on) {
-    const JoinPredicate& predicate = predicates_[static_cast<size_t>(number)];
-    if (!on) {
-      facts->after_share *= predicate.share;
-      return;
-    }
-    facts->connected = true;
-    if (position < LeafSet::kWordBits) facts->on_mask |= uint64_t{1} << position;
-    if (const std::optional<JoinKey> key = KeyOf(number, left, right, facts)) {
-      facts->keys.push_back(*key);
-    } else {
-      facts->rest_share *= predicate.share;
-      facts->rest_cost += predicate.cost;
-    }
-  });
-  facts->key_share = CombinedShare(facts->keys, left, right);
+  ForEachApplying(left.leaves, right.leaves, single, direct,
+                  [&](int number, size_t position, bool on) {
+                    const JoinPredicate& predicate = predicates_[static_cast<size_t>(number)];
+                    if (!on) {
+                      facts->after_share *= predicate.share;
+                      return;
+                    }
+                    facts->connected = true;
+                    if (position < LeafSet::kWordBits) facts->on_mask |= uint64_t{1} << position;
+                    if (const std::optional<JoinKey> key = KeyOf(number, left, right, facts)) {
+                      facts->keys.push_back(*key);
+                    } else {
+                      facts->rest_share *= predicate.share;
+                      facts->rest_cost += predicate.cost;
+                    }
+                  });
+  facts->key_share = CombinedShare(facts->keys, left.leaves, right.leaves);
 }
 
 Conjunct* JoinModel::Equality(const KeySide& a, const KeySide& b) {

@@ -58,6 +58,12 @@ struct JoinFacts {
   bool connected = false;
 };
 
+// One side of a join.
+struct JoinedLeaves {
+  const LeafSet& leaves;
+  double rows;
+};
+
 struct JoinConditions {
   std::vector<Conjunct*> on;
   std::vector<Conjunct*> after;
@@ -80,8 +86,7 @@ class JoinModel {
   LeafSet LeavesOf(const std::set<int>& ids) const;
 
   // `single` is the leaf of `right` if that has only one, else -1. Overwrites *facts.
-  void Describe(const LeafSet& left, const LeafSet& right, int single, bool direct,
-                JoinFacts* facts);
+  void Describe(JoinedLeaves left, JoinedLeaves right, int single, bool direct, JoinFacts* facts);
   JoinConditions Conditions(const LeafSet& left, const LeafSet& right, int single, bool direct);
   // Returns conditions like those of a join with that JoinFacts::on_mask.
   std::vector<Conjunct*> ConditionsOfMask(size_t leaf, uint64_t mask);
@@ -97,6 +102,10 @@ class JoinModel {
     Estimate alone;
     LeafSet needs, neighbors;
     std::vector<int> predicates;
+  };
+  struct PairFacts {
+    double domain = 1;
+    double common_share = 0;
   };
   // The predicates that equate the columns of a table's unique key, if those are several.
   struct UniqueKey {
@@ -115,7 +124,7 @@ class JoinModel {
   template <typename Fn>
   void ForEachApplying(const LeafSet& left, const LeafSet& right, int single, bool direct,
                        const Fn& fn) const;
-  std::optional<JoinKey> KeyOf(int predicate, const LeafSet& left, const LeafSet& right,
+  std::optional<JoinKey> KeyOf(int predicate, JoinedLeaves left, JoinedLeaves right,
                                JoinFacts* facts);
   double CombinedShare(const std::vector<JoinKey>& keys, const LeafSet& left,
                        const LeafSet& right) const;
@@ -130,7 +139,7 @@ class JoinModel {
   std::vector<JoinPredicate> predicates_;
   std::vector<UniqueKey> unique_keys_;
   std::map<std::pair<int, int>, Conjunct*> equalities_;  // by their columns, the lower first
-  std::map<std::pair<const KeySide*, const KeySide*>, double> common_shares_;
+  std::map<std::pair<const KeySide*, const KeySide*>, PairFacts> pairs_;
 };
 
 }  // namespace borealis::planner

@@ -387,6 +387,27 @@ double NullShare(Planner& planner, const binder::From& from, int position) {
   return column == nullptr ? 0 : column->null_fraction;
 }
 
+double ShareWithinRange(Planner& planner, const binder::From& from, int position,
+                        const binder::From& other, int other_position) {
+  const auto type_of = [](const binder::From& item, int at) {
+    return item.columns[static_cast<size_t>(at)].type.oid;
+  };
+  // A family's statistics have the range of one member only.
+  if (type_of(from, position) != type_of(other, other_position) || from.table->heads_family() ||
+      other.table->heads_family()) {
+    return 1;
+  }
+  ShareEstimator of_from(planner, from), of_other(planner, other);
+  const catalog::ColumnStatistics* column = of_from.ColumnAt(position);
+  const catalog::ColumnStatistics* range = of_other.ColumnAt(other_position);
+  if (column == nullptr || range == nullptr) return 1;
+  std::vector<ByteView> values = range->histogram;
+  for (const auto& [value, fraction] : range->common) values.push_back(value);
+  if (values.empty()) return 1;
+  const auto [least, most] = std::ranges::minmax(values);
+  return ShareBelow(*column, most, true) - ShareBelow(*column, least, false);
+}
+
 std::map<Bytes, double> CommonValues(Planner& planner, const binder::From& from, int position) {
   std::map<Bytes, double> values;
   ShareEstimator estimator(planner, from);

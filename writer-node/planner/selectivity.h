@@ -22,6 +22,10 @@ double NullShare(Planner& planner, const binder::From& from, int position);
 // Returns the frequent values of a column, as statistics hold them, with their shares of the rows.
 std::map<Bytes, double> CommonValues(Planner& planner, const binder::From& from, int position);
 
+// Returns the share of a column's values that lie within the range of another's; 1 if unknown.
+double ShareWithinRange(Planner& planner, const binder::From& from, int position,
+                        const binder::From& other, int other_position);
+
 // Returns whether the table's number of rows is known.
 bool IsAnalyzed(Planner& planner, const catalog::TableDescriptor& table);
 // Returns the number of elements of an array, if the expression shows it.
