@@ -40,7 +40,7 @@ class IncrementalSortOp final : public Operator {
     return false;
   }
 
-  void ExpectRows(size_t rows) override { input_.source().ExpectRows(rows + 1); }
+  void ExpectRows(size_t rows) override { input_.ExpectRows(rows + 1); }
 
  private:
   // Small groups are sorted together, as each sort has a cost of its own.

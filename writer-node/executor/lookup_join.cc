@@ -125,8 +125,15 @@ class LookupJoinOp final : public PairJoin {
       if (!access.needed.empty()) access.needed[static_cast<size_t>(position)] = true;
     }
     const RowReader reader(state_, access, &node_);
-    RangeScan scan(node_, &reader, &reader.codec().primary(), false, node_.filter.get());
-    const Bytes prefix(reader.codec().primary().prefix());
+    // Entries are shorter than rows, but not every key can be read back from them.
+    const auto is_decodable = [](const sql::KeyColumn& key) {
+      return sql::IsKeyDecodable(key.type);
+    };
+    const bool by_entries =
+        node_.index_only && std::ranges::all_of(lookups_.index().columns(), is_decodable);
+    const catalog::IndexCodec& index = by_entries ? lookups_.index() : reader.codec().primary();
+    RangeScan scan(node_, &reader, &index, by_entries, node_.filter.get());
+    const Bytes prefix(index.prefix());
     scan.Start({{prefix, wire::PrefixEnd(prefix)}}, false);
     Row key(positions.size()), stored(table_->stored_width());
     for (;;) {

@@ -80,7 +80,7 @@ class MergeJoinOp final : public PairJoin {
 
   void ExpectRows(size_t rows) override {
     left_.source().ExpectRows(rows);
-    right_.source().ExpectRows(rows + 1);
+    right_.ExpectRows(rows + 1);
   }
   bool OfferFilter(const PushedFilter& filter) override {
     if (const auto left = FilterForLeft(filter)) return left_.source().OfferFilter(*left);

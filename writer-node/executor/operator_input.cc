@@ -40,7 +40,7 @@ SqlResult<sql::RowBatch> OperatorInput::Read(bool many) {
 
 SqlResult<sql::RowBatch> OperatorInput::Stream() {
   constexpr size_t kSingleRows = 128;
-  return Read(gathered_ >= kSingleRows && state_->allows_batches());
+  return Read(gathered_ >= kSingleRows && !stops_early_ && state_->allows_batches());
 }
 
 bool LeavesSlotNull(const planner::PlanNode* node, size_t slot) {

@@ -16,6 +16,12 @@ class OperatorInput {
 
   Operator& source() const { return *source_; }
   SqlStatus Open();
+  // Passes Operator::ExpectRows() on. Stream() then never reads ahead, so no row beyond a LIMIT can
+  // raise an error.
+  void ExpectRows(size_t rows) {
+    stops_early_ = true;
+    source_->ExpectRows(rows);
+  }
 
   // Reads up to `rows_max` rows one at a time, or fewer if they are large.
   SqlResult<sql::RowBatch> Gather(size_t rows_max);
@@ -32,6 +38,7 @@ class OperatorInput {
   size_t gathered_ = 0;  // since Open()
   bool in_batches_ = false;
   bool ended_ = false;
+  bool stops_early_ = false;
 };
 
 // Returns whether the node, which may be null, leaves this slot NULL because nobody needs it.

@@ -171,6 +171,7 @@ SqlStatus SortRows(ExecState* state, const RowLess& less, std::vector<Row>* rows
                                 data + std::min(size, from + 2 * run), &space));
     }
   }
+  space = std::vector<SortEntry>();
   std::vector<Row> sorted;
   sorted.reserve(size);
   for (const SortEntry& entry : entries) {

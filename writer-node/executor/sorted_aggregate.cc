@@ -39,6 +39,7 @@ class SortedAggregateOp final : public Operator {
   }
 
   SqlResult<bool> Next(Row* row) override { return NextGroup(false, row); }
+  void ExpectRows(size_t rows) override { input_.ExpectRows(std::max(rows, kGroupedRowsExpected)); }
 
   bool YieldsBatches() const override { return state_->allows_batches(); }
   SqlResult<sql::RowBatch> NextBatch() override {
@@ -129,6 +130,7 @@ class SortedAggregateOp final : public Operator {
     return {};
   }
 
+  static constexpr size_t kGroupedRowsExpected = 32;
   static constexpr int64_t kGroup = 1;  // the only one that a call's sort ever has
 
   ExecState* const state_;

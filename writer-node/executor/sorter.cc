@@ -28,7 +28,9 @@ SqlStatus Sorter::Add(std::span<const Datum> row) {
     std::push_heap(rows_.begin(), rows_.end(), less);
     return {};
   }
-  SQL_RETURN_IF_ERROR(memory_.Charge(sizeof(Row) + sql::BytesOfValues(row.data(), row.size())));
+  constexpr size_t kEntryBytes = 16;  // by which SortRows() sorts
+  SQL_RETURN_IF_ERROR(
+      memory_.Charge(sizeof(Row) + kEntryBytes + sql::BytesOfValues(row.data(), row.size())));
   rows_.emplace_back(row.begin(), row.end());
   if (rows_.size() == keep_) std::make_heap(rows_.begin(), rows_.end(), less);
   // Runs grow with their number, so that the pages of the merge take no more than one run did.

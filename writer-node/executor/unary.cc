@@ -200,7 +200,7 @@ class SortedDistinctOp final : public Operator {
       return true;
     }
   }
-  void ExpectRows(size_t rows) override { input_.source().ExpectRows(rows); }
+  void ExpectRows(size_t rows) override { input_.ExpectRows(rows); }
 
  private:
   ExecState* const state_;
