@@ -38,12 +38,14 @@ void BlockFilter::Bind(const SegmentView& view) {
   for (Conjunct& conjunct : conjuncts_) {
     std::optional<Predicate> part;
     if (!behind_barrier_) part = CompilePredicate(*conjunct.expr, view, runner_->context());
+    // Later conditions would be tested on the values of hidden rows too, and a skipped segment,
+    // which EXPLAIN counts, would tell that none of those passes.
+    if (fragment::IsBarrier(*conjunct.expr) && !(part && part->is_always())) behind_barrier_ = true;
     if (part) {
       parts.push_back(std::move(*part));
       if (parts.back().is_never()) break;
     } else {
       remaining_.push_back(&conjunct);
-      behind_barrier_ = behind_barrier_ || fragment::IsBarrier(*conjunct.expr);
     }
   }
   BindKeyFilters(&parts);

@@ -252,7 +252,9 @@ void Cache::Recharge(Slot* slot) {
 // Tables in use keep their segments. Evicting those would have each scan undo the last one's work.
 bool Cache::MakeRoom(size_t bytes, ByteView table) {
   const env::MonotonicTime now = clock_.Monotonic();
-  while (used_bytes_ + bytes > budget_bytes_ - budget_bytes_ / kLogReserveDivisor) {
+  const size_t limit = budget_bytes_ - budget_bytes_ / kLogReserveDivisor;
+  if (bytes > limit) return false;
+  while (used_bytes_ + bytes > limit) {
     const auto oldest =
         std::ranges::min_element(tables_, {}, [](const auto& known) { return known.second.used; });
     if (oldest->first == table || now - oldest->second.used < kIdleToEvict) return false;

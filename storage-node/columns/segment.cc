@@ -9,6 +9,8 @@ namespace {
 // A column is kept although no scan has asked for it if it takes at most so much for each row.
 constexpr size_t kNarrowColumnBytes = 9;
 constexpr size_t kSmallColumnBytes = 1024;  // in all
+// Sparse columns can take far more than the stored rows do.
+constexpr size_t kUnwantedBytesMax = 16u << 20, kSegmentBytesMax = 128u << 20;
 
 // Walks over the values of one stored row.
 class RowCursor {
@@ -154,7 +156,7 @@ Result<Segment> SegmentBuilder::Finish(const ColumnIds& wanted) {
   }
   segment.schema_versions_ = Column::Encode(cells);
   // One column at a time, so that the memory does not depend on the number of columns.
-  while (next_id != RowCursor::kEnd) {
+  for (size_t kept_bytes = 0; next_id != RowCursor::kEnd;) {
     const auto id = static_cast<uint32_t>(std::exchange(next_id, RowCursor::kEnd));
     for (size_t row = 0; row < rows(); ++row) {
       cells[row] = {};
@@ -162,8 +164,11 @@ Result<Segment> SegmentBuilder::Finish(const ColumnIds& wanted) {
       next_id = std::min(next_id, cursors[row].id());
     }
     Column column = Column::Encode(cells);
-    if (wanted.contains(id) ||
-        column.memory_bytes() <= kSmallColumnBytes + kNarrowColumnBytes * rows()) {
+    const size_t size = column.memory_bytes();
+    if (wanted.contains(id) || (size <= kSmallColumnBytes + kNarrowColumnBytes * rows() &&
+                                kept_bytes + size <= kUnwantedBytesMax)) {
+      kept_bytes += size;
+      if (kept_bytes > kSegmentBytesMax) return ResourceExhausted("a column segment is too large");
       segment.columns_.emplace(id, std::move(column));
     } else {
       segment.left_out_.insert(id);

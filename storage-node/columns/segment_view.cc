@@ -8,6 +8,7 @@ namespace borealis::columns {
 namespace {
 
 constexpr size_t kRowHeaderBytesMax = 11;
+constexpr size_t kValueBytesMax = 1u << 20;  // that functions are given, as from stored rows
 
 }  // namespace
 
@@ -54,7 +55,7 @@ const Column* SegmentView::WithDefault(const Segment& segment, const Column* sto
 }
 
 bool SegmentView::Borrow(size_t slot, uint64_t code, sql::Datum* out) const {
-  return columns_[slot]->Borrow(code, out) &&
+  return columns_[slot]->Borrow(code, out) && out->memory_bytes() <= kValueBytesMax &&
          fragment::IsPortableValue(declared_[slot].type.oid, *out);
 }
 

@@ -82,11 +82,11 @@ class Piece {
     for (const sql::RowColumn& column : runner_.fragment().columns) ids_.insert(column.id.value());
     const bool one_index = request.start.size() >= wire::kIndexPrefixBytes &&
                            request.end <= wire::PrefixEnd(wire::IndexPrefixOf(request.start));
-    const bool short_defaults =
-        std::ranges::all_of(runner_.fragment().columns, [](const sql::RowColumn& column) {
-          return column.missing.memory_bytes() <= kDefaultBytesMax;
-        });
-    if (one_index && short_defaults) use_ = runner_.fragment().column_use;
+    size_t default_bytes = 0;
+    for (const sql::RowColumn& column : runner_.fragment().columns) {
+      if (!column.missing.is_null()) default_bytes += column.missing.memory_bytes();
+    }
+    if (one_index && default_bytes <= kDefaultBytesMax) use_ = runner_.fragment().column_use;
   }
 
   Result<Bytes> Run() {

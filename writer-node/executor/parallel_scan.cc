@@ -66,6 +66,11 @@ fragment::ColumnUse ColumnUseOf(sql::SessionContext* session,
   return mark == planner::ColumnMark::kWanted ? ColumnUse::kBuild : ColumnUse::kRead;
 }
 
+bool HasBarrier(const sql::Expr& filter) {
+  if (filter.kind != sql::ExprKind::kAnd) return fragment::IsBarrier(filter);
+  return std::ranges::any_of(filter.args, [](const sql::ExprPtr& arg) { return HasBarrier(*arg); });
+}
+
 }  // namespace
 
 struct ParallelScan::Answer {
@@ -116,7 +121,9 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(
   fragment::Fragment made =
       planner::MakeFragment(access, consumer, aggregates, evaluate, &whole_filter);
   // A join's filter is on the consumer's result, and must not change which rows that is made of.
-  if (consumer.node == nullptr) planner::AddKeyFilters(access, filters, &made);
+  // Nor may it select among rows whose policy is still to be tested: EXPLAIN counts those.
+  const bool unchecked = !whole_filter && HasBarrier(*access.filter);
+  if (consumer.node == nullptr && !unchecked) planner::AddKeyFilters(access, filters, &made);
   env::HoldLoopLock();  // a sub-select may have released it
   made.unicode = session->UnicodeAware();
   made.column_use = ColumnUseOf(session, *access.table);

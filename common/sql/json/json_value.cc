@@ -5,6 +5,7 @@
 
 #include "common/sql/extensions/extension_types.h"
 #include "common/sql/json/json_session.h"
+#include "common/sql/result_size.h"
 #include "common/sql/user_types.h"
 
 namespace borealis::sql {
@@ -69,6 +70,16 @@ SqlStatus AppendJsonRecord(const Type& type, const Datum& record, const IoContex
   return {};
 }
 
+// Returns the length of the text of the value's numbers, or some length beyond `bytes_max`.
+size_t NumberTextBytes(Jsonb value, size_t bytes_max) {
+  if (value.kind() == JsonKind::kNumber) return value.number().ToString().size();
+  size_t bytes = 0;
+  for (size_t i = 0; i < value.size() && bytes <= bytes_max; ++i) {
+    bytes += NumberTextBytes(value[i], bytes_max - bytes);
+  }
+  return bytes;
+}
+
 }  // namespace
 
 JsonValue JsonValue::Of(TypeOid type, const Datum& value) {
@@ -78,6 +89,12 @@ JsonValue JsonValue::Of(TypeOid type, const Datum& value) {
 
 SqlResult<Datum> JsonValue::ToText() const {
   if (kind() == JsonKind::kNull) return Datum();
+  // A number such as 1e131071 is stored in a few bytes. Nothing else grows more than sixfold.
+  constexpr size_t kNumberGrowthMax = 32768;
+  if (binary_ && jsonb_.bytes().size() * kNumberGrowthMax > ResultBytesMax() &&
+      NumberTextBytes(jsonb_, ResultBytesMax()) > ResultBytesMax()) {
+    return SqlStatus("54000", "the text of a jsonb value is too long");
+  }
   if (kind() != JsonKind::kString) return Datum::String(ToJson());
   if (binary_) return Datum::String(jsonb_.string());
   SQL_ASSIGN_OR_RETURN(const std::string text, json_.Unquoted());
