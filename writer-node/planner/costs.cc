@@ -20,7 +20,8 @@ constexpr double kOperatorCost = 0.15, kRoutineCost = 50, kHashedSubplanCost = 2
 constexpr double kSubplanCostMax = 2000;
 constexpr double kComparisonCost = 0.5;
 // The rows that pass a filter are seldom spread evenly, so a LIMIT is reached later than they say.
-constexpr double kLimitMargin = 2;
+// There may even be none, and the smaller the expected share, the more that would cost.
+constexpr double kLimitMargin = 2, kLimitExponent = 0.8;
 
 double BytesPerRow(const catalog::TableDescriptor& table) {
   constexpr double kRowOverhead = 32, kVariableBytes = 16;
@@ -78,7 +79,8 @@ double LargeHashCost(double entries) {
 }
 
 double WantedShare(const SortRequest& request, double rows) {
-  return std::min(1.0, request.wanted_rows * kLimitMargin / std::min(rows, request.groups));
+  const double share = request.wanted_rows * kLimitMargin / std::min(rows, request.groups);
+  return share >= 1 ? 1 : std::pow(share, kLimitExponent);
 }
 
 double CostFor(const Planner& planner, const Estimate& input, const SortRequest* request) {

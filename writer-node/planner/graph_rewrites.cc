@@ -137,6 +137,9 @@ class ConditionDeriver {
 
   void Run() {
     for (const JoinLeaf& leaf : graph_.leaves) {
+      if (leaf.kind == JoinKind::kSemi) SpreadValuesOutOf(leaf);
+    }
+    for (const JoinLeaf& leaf : graph_.leaves) {
       if (leaf.kind != JoinKind::kInner) continue;
       for (const Conjunct* conjunct : leaf.own) {
         if (conjunct->ids.size() == 1) equal_.Add(*conjunct->expr);
@@ -188,6 +191,24 @@ class ConditionDeriver {
       if (!is_first) AddOwn(MakeEquality(*earlier->second, *column), leaf);
       if (each.value != nullptr && !each.given_value.contains(id) && TakesValues(*leaf)) {
         AddOwn(MakeEquality(*column, *each.value), leaf);
+      }
+    }
+  }
+
+  // A semi join keeps only left rows with a match. If ON equates a column of theirs with one that
+  // has a value in all right rows, they have that value too.
+  void SpreadValuesOutOf(const JoinLeaf& leaf) {
+    EqualColumns right(graph_.ids);
+    for (const Conjunct* conjunct : leaf.own) right.Add(*conjunct->expr);
+    for (const Conjunct* conjunct : leaf.on) {
+      const sql::Expr& condition = *conjunct->expr;
+      for (size_t side = 0; side < 2 && IsPlainEquality(condition); ++side) {
+        const EqualClass* other = right.ClassOf(ColumnIdOf(*condition.args[1 - side]));
+        const auto left = leaf_of_.find(ColumnIdOf(*condition.args[side]));
+        if (other != nullptr && other->value != nullptr && left != leaf_of_.end() &&
+            left->second->kind == JoinKind::kInner && TakesValues(*left->second)) {
+          AddOwn(MakeEquality(*condition.args[side], *other->value), left->second);
+        }
       }
     }
   }
