@@ -118,6 +118,17 @@ bool SameAggregate(const AggregateSpec& a, const AggregateSpec& b) {
          std::ranges::equal(a.order_by, b.order_by, same_order);
 }
 
+// Gives the result its arguments' collation: an explicit one first, then any but the default.
+void InheritCollation(AggregateSpec* spec) {
+  if (!sql::IsCollatable(spec->type)) return;
+  auto source = std::ranges::find_if(spec->args, &sql::Expr::explicit_collation);
+  if (source == spec->args.end()) {
+    source = std::ranges::find_if(
+        spec->args, [](const ExprPtr& arg) { return arg->type.collation != nullptr; });
+  }
+  if (source != spec->args.end()) spec->type.collation = (*source)->type.collation;
+}
+
 ExprPtr BindGrouping(Binder& binder, const parser::FunctionCall& call, Scope* scope,
                      Clause clause) {
   if (call.args.size() > kGroupingArgsMax) {
@@ -150,7 +161,7 @@ void ResolveAggregateCall(Binder& binder, const parser::FunctionCall& call, cons
   if (!call.arg_names.empty()) {
     Fail("0A000", "aggregates cannot use named arguments", call.location);
   }
-  if (ResolveUserAggregate(binder, call, spec)) return;
+  if (ResolveUserAggregate(binder, call, spec)) return InheritCollation(spec);
   const std::vector<sql::Type> direct = sql::TypesOf(spec->direct_args);
   const std::vector<sql::Type> given = sql::TypesOf(spec->args);
   const sql::ResolvedAggregate resolved =
@@ -166,6 +177,7 @@ void ResolveAggregateCall(Binder& binder, const parser::FunctionCall& call, cons
       arg = CoerceImplicitly(std::move(arg), resolved.parameter_types[position++]);
     }
   }
+  InheritCollation(spec);
 }
 
 ExprPtr Binder::BindAggregate(const parser::FunctionCall& call, const std::string& name,
@@ -195,6 +207,8 @@ ExprPtr Binder::BindAggregate(const parser::FunctionCall& call, const std::strin
     }
   });
   ExprPtr out = ComputedColumn(*this, query, ColumnRole::kAggregate, spec.type, call.location);
+  out->explicit_collation = sql::IsCollatable(spec.type) &&
+                            std::ranges::any_of(spec.args, &sql::Expr::explicit_collation);
   for (const AggregateSpec& known : query->aggregates) {
     if (!SameAggregate(known, spec)) continue;
     out->slot = static_cast<uint32_t>(known.id);

@@ -235,6 +235,8 @@ ExprPtr BindWindowCall(Binder& binder, const parser::FunctionCall& call, const s
   Window& window = WindowOfCall(binder, *call.over, scope);
   ExprPtr out =
       ComputedColumn(binder, scope->query, ColumnRole::kWindow, bound.spec.type, call.location);
+  out->explicit_collation = sql::IsCollatable(bound.spec.type) &&
+                            std::ranges::any_of(bound.spec.args, &sql::Expr::explicit_collation);
   for (const WindowCall& known : window.calls) {
     if (!SameWindowCall(known, bound)) continue;
     out->slot = static_cast<uint32_t>(known.spec.id);
