@@ -61,12 +61,17 @@ bool Takes(std::span<const TypeOid> parameters, std::span<const ExprPtr> args) {
   });
 }
 
+// Its other forms take a regular expression.
+bool IsSubstringByPosition(const sql::Function* f) {
+  return f != nullptr && f->name == "substring" && f->args[1] == oid::kInt4;
+}
+
 bool IsPortableFunction(const sql::Function* f) {
   return f != nullptr && f->schema.empty() && f->body != nullptr && !f->variadic && f->strict &&
          f->volatility == sql::Volatility::kImmutable && Among(kPortableTypes, f->result) &&
          !Among(f->args, oid::kJsonb) &&
          (Among(kComparisons, f->op) || Among(kOtherOperators, f->op) ||
-          Among(kPortableFunctions, f->name));
+          Among(kPortableFunctions, f->name) || IsSubstringByPosition(f));
 }
 
 // Checks a node that compares its first argument with each of the others.
@@ -197,7 +202,8 @@ bool FitsOldestVersion(const Fragment& fragment) {
     sql::Visit(*expr, [&fits](const Expr& node) {
       const bool jsonb = (node.function != nullptr && Among(node.function->args, oid::kJsonb)) ||
                          (node.type.oid == oid::kJsonb && node.kind != ExprKind::kColumn);
-      fits = fits && !jsonb && node.kind != ExprKind::kIoCast && !IsRegexOperator(node.function);
+      fits = fits && !jsonb && node.kind != ExprKind::kIoCast && !IsRegexOperator(node.function) &&
+             !IsSubstringByPosition(node.function);
       return fits;
     });
   };
