@@ -34,6 +34,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--measure", choices=("time", "rows", "nothing"), default="time")
     add("--switches", type=int, default=0, metavar="N", help="more runs under random settings")
     add("--switch-timeout", type=float, default=1, metavar="SECONDS", help="of such a run")
+    add("--over-max", type=int, default=0, metavar="N", help="queries that may exceed the limit")
     add("--worst", type=int, default=5, metavar="N", help="print the plans of N over the limit")
 
 
@@ -117,7 +118,7 @@ class Run:
             print(f"{len(over)} over the limit; geometric mean of the ratios: {mean:.2f}")
         print(", ".join(f"{count} {what}" for what, count in self.counts.items()))
         enough = self.counts["compared"] >= 0.9 * self.options.count
-        return enough and not over and not self.counts["wrong"]
+        return enough and len(over) <= self.options.over_max and not self.counts["wrong"]
 
 
 def main(options: argparse.Namespace, servers: Servers) -> bool:

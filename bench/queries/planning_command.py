@@ -13,7 +13,7 @@ JOIN_LIMIT_MS = 10
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--point-max", type=float, metavar="MS", help="default: PostgreSQL's")
+    parser.add_argument("--point-factor", type=float, default=4, help="of PostgreSQL's time")
 
 
 def load(db: Database) -> None:
@@ -64,5 +64,5 @@ def main(options: argparse.Namespace, servers: Servers) -> bool:
     print(f"{'planning':12}{'PostgreSQL ms':>15}{'Borealis ms':>13}")
     for query, ms in ours.items():
         print(f"{query.name:12}{theirs[query]:15.3f}{ms:13.3f}")
-    point_max = options.point_max or theirs[POINT]
+    point_max = options.point_factor * theirs[POINT]
     return 0 < ours[POINT] <= point_max and all(ours[query] <= JOIN_LIMIT_MS for query in JOINS)

@@ -64,6 +64,7 @@ const char* KindName(StatementKind kind) {
                                        "copy",
                                        "vacuum",
                                        "checkpoint",
+                                       "load",
                                        "do",
                                        "call",
                                        "explain",
