@@ -38,7 +38,8 @@ TARGETS = {
     "copy_fuzz": ["writer-node/executor/copy_parse.cc", "writer-node/executor/copy_parse_binary.cc"],
 }
 # Decoders that no target names, and the one by which they are reached or of which they consist.
-COVERED_BY = {"DecodeNumber": "DecodeTable", "DecodeColumns": "DecodeKeyColumn", "DecodeKey": "DecodeKeyColumn"}
+COVERED_BY = {"DecodeNumber": "DecodeTable", "DecodeColumns": "DecodeKeyColumn", "DecodeKey": "DecodeKeyColumn",
+              "DecodeEntries": "DecodeKeyColumn"}
 
 
 def decoders_in(pattern):

@@ -21,7 +21,8 @@ struct Extreme {
 
 std::optional<Extreme> ExtremeOf(Planner& planner, const binder::AggregateSpec& call,
                                  const Product& input) {
-  if (call.aggregate->sort_operator.empty() || call.filter != nullptr || call.args.size() != 1 || !call.order_by.empty()) {
+  if (call.aggregate->sort_operator.empty() || call.filter != nullptr || call.args.size() != 1 ||
+      !call.order_by.empty()) {
     return std::nullopt;
   }
   const sql::Expr* argument = call.args[0].get();
