@@ -21,6 +21,7 @@ TARGETS = {
     "wire_entry_fuzz": ["common/wire"],
     "sql_codec_fuzz": ["common/sql"],
     "fragment_fuzz": ["common/fragment", "common/sql/batch"],
+    "columns_fuzz": ["storage-node/columns", "common/fragment"],
     "sql_text_fuzz": ["common/sql/datetime", "common/sql/regex"],
     "sql_json_fuzz": ["common/sql/json"],
     "sql_search_fuzz": ["common/sql/search", "common/sql/ranges", "common/sql/geometry"],
