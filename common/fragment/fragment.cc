@@ -20,7 +20,7 @@ constexpr ExprKind kWrittenKinds[] = {
     ExprKind::kGreatest, ExprKind::kLeast,  ExprKind::kInList,   ExprKind::kRelabel,
     ExprKind::kIoCast};
 constexpr size_t kColumnsMax = 2048, kCallsMax = 256, kRestKeysMax = 1024;
-constexpr uint8_t kAggregatesFlag = 1, kUnicodeFlag = 2;
+constexpr uint8_t kAggregatesFlag = 1, kUnicodeFlag = 2, kJoinsFlag = 4;
 constexpr uint8_t kDescendingFlag = 1, kNullsFirstFlag = 2;
 
 void PutExpr(const sql::Expr& node, Bytes* out) {
@@ -42,6 +42,27 @@ void PutOptionalExpr(const sql::ExprPtr& node, Bytes* out) {
 void PutExprs(const std::vector<sql::ExprPtr>& nodes, Bytes* out) {
   PutVarint(out, nodes.size());
   for (const sql::ExprPtr& node : nodes) PutExpr(*node, out);
+}
+
+void PutJoin(const Join& join, Bytes* out) {
+  const JoinRows& rows = *join.rows;
+  PutU8(out, static_cast<uint8_t>(join.kind));
+  PutExprs(join.keys, out);
+  for (const auto* types : {&rows.key_types(), &rows.value_types()}) {
+    PutVarint(out, types->size());
+    for (const sql::Type& type : *types) PutU32(out, type.oid);
+  }
+  PutOptionalExpr(join.condition, out);
+  PutVarint(out, rows.size());
+  const auto put = [out](const sql::Datum* values, size_t count) {
+    for (size_t i = 0; i < count; ++i) sql::EncodeDatum(values[i], out);
+  };
+  for (uint32_t key = 0; key < rows.keys().size(); ++key) {
+    for (uint32_t row = rows.First(key); row != JoinRows::kNone; row = rows.Next(row)) {
+      put(rows.keys().key(key), rows.key_types().size());
+      put(rows.values(row), rows.value_types().size());
+    }
+  }
 }
 
 void PutHints(const Fragment& fragment, Bytes* out) {
@@ -71,9 +92,11 @@ class FragmentReader {
     out->aggregates = (flags & kAggregatesFlag) != 0;
     out->unicode = (flags & kUnicodeFlag) != 0;
     columns_ = &out->columns;
-    if (flags > (kAggregatesFlag | kUnicodeFlag) || !Columns() || !Condition(&out->filter)) {
+    if (flags > (kAggregatesFlag | kUnicodeFlag | kJoinsFlag) || !Columns() ||
+        !Condition(&out->filter)) {
       return false;
     }
+    if ((flags & kJoinsFlag) != 0 && !Joins(out)) return false;
     if (out->aggregates && !(Keys(out) && Calls(out))) return false;
     return (out->version == kOldestFragmentVersion || Hints(out)) && in_.done();
   }
@@ -82,6 +105,53 @@ class FragmentReader {
   bool Keys(Fragment* out) {
     const auto portable = [](const sql::ExprPtr& key) { return IsPortableKey(*key); };
     return List(1, &out->keys) && std::ranges::all_of(out->keys, portable);
+  }
+
+  bool Joins(Fragment* out) {
+    const uint64_t count = in_.Varint();
+    if (!out->aggregates || out->version == kOldestFragmentVersion || count == 0 ||
+        count > kJoinsMax)
+      return false;
+    out->joins.resize(count);
+    return std::ranges::all_of(out->joins, [this](Join& join) { return ReadJoin(&join); });
+  }
+
+  bool ReadJoin(Join* join) {
+    join->kind = static_cast<JoinKind>(in_.U8());
+    std::vector<sql::Type> keys, values;
+    if (join->kind > JoinKind::kAnti || !List(1, &join->keys) || !Types(&keys) || !Types(&values))
+      return false;
+    slot_types_.insert(slot_types_.end(), values.begin(), values.end());
+    join->rows = std::make_unique<JoinRows>(std::move(keys), std::move(values));
+    return HasPortableKeys(*join) && Condition(&join->condition) && Rows(join->rows.get());
+  }
+
+  bool Types(std::vector<sql::Type>* out) {
+    const uint64_t count = in_.Varint();
+    if (count > kColumnsMax) return false;
+    while (out->size() < count) {
+      out->push_back({in_.U32()});
+      if (PortableType(out->back()) != out->back().oid) return false;
+    }
+    return in_.ok();
+  }
+
+  bool Rows(JoinRows* rows) {
+    const size_t keys = rows->key_types().size();
+    sql::Row row(keys + rows->value_types().size());
+    for (const uint64_t count = in_.Varint(); rows->size() < count;) {
+      for (size_t i = 0; i < row.size(); ++i) {
+        const sql::Type& type = i < keys ? rows->key_types()[i] : rows->value_types()[i - keys];
+        if (!sql::DecodeDatum(&in_, &row[i]).ok() || !IsPortableValue(type.oid, row[i]) ||
+            (i < keys && row[i].is_null())) {
+          return false;
+        }
+      }
+      join_bytes_ += sql::BytesOfValues(row.data(), row.size());
+      if (join_bytes_ > kJoinBytesMax) return false;
+      rows->Add(row.data());
+    }
+    return in_.ok();
   }
 
   bool Calls(Fragment* out) {
@@ -129,6 +199,7 @@ class FragmentReader {
       column.id = ColumnId(id);
       column.type = {in_.U32()};
       column.added = in_.U32();
+      slot_types_.push_back(column.type);
       if (id <= std::exchange(previous, id) || PortableType(column.type) != column.type.oid ||
           !sql::DecodeDatum(&in_, &column.missing).ok() ||
           !IsPortableValue(column.type.oid, column.missing)) {
@@ -168,9 +239,9 @@ class FragmentReader {
     sql::Expr& node = **out;
     if (node.kind == ExprKind::kColumn) {
       const uint64_t slot = in_.Varint();
-      if (slot >= columns_->size()) return false;
+      if (slot >= slot_types_.size()) return false;
       node.slot = static_cast<uint32_t>(slot);
-      node.type = (*columns_)[slot].type;
+      node.type = slot_types_[slot];
       return true;
     }
     node.type = {in_.U32()};
@@ -188,6 +259,8 @@ class FragmentReader {
 
   ByteReader in_;
   std::vector<sql::RowColumn>* columns_ = nullptr;
+  std::vector<sql::Type> slot_types_;  // of the row that the next expression reads
+  size_t join_bytes_ = 0;
   size_t nodes_ = 0;
   size_t regexes_ = 0;
 };
@@ -198,7 +271,8 @@ Bytes EncodeFragment(const Fragment& fragment) {
   Bytes out;
   PutU8(&out, fragment.version);
   PutU8(&out, static_cast<uint8_t>((fragment.aggregates ? kAggregatesFlag : 0) |
-                                   (fragment.unicode ? kUnicodeFlag : 0)));
+                                   (fragment.unicode ? kUnicodeFlag : 0) |
+                                   (fragment.joins.empty() ? 0 : kJoinsFlag)));
   PutVarint(&out, fragment.columns.size());
   for (const sql::RowColumn& column : fragment.columns) {
     PutU32(&out, column.id.value());
@@ -209,6 +283,8 @@ Bytes EncodeFragment(const Fragment& fragment) {
     sql::EncodeDatum(column.missing, &out);
   }
   PutOptionalExpr(fragment.filter, &out);
+  if (!fragment.joins.empty()) PutVarint(&out, fragment.joins.size());
+  for (const Join& join : fragment.joins) PutJoin(join, &out);
   if (fragment.aggregates) {
     PutExprs(fragment.keys, &out);
     PutVarint(&out, fragment.calls.size());
@@ -223,7 +299,7 @@ Bytes EncodeFragment(const Fragment& fragment) {
 }
 
 Result<Fragment> DecodeFragment(ByteView bytes) {
-  constexpr size_t kFragmentBytesMax = (256u << 10) + kKeyFilterBytesMax;
+  constexpr size_t kFragmentBytesMax = (256u << 10) + kKeyFilterBytesMax + kJoinBytesMax;
   if (bytes.empty() || bytes.size() > kFragmentBytesMax) {
     return InvalidArgument("the fragment is empty or too long");
   }

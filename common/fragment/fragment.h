@@ -1,6 +1,6 @@
 // A fragment is the part of a query that a member runs over a range of one table's rows: a filter,
-// and then either a choice of columns or a partial aggregation. docs/design/parallel-query.md has
-// the protocol, and docs/formats/fragments.md the bytes.
+// and then either a choice of columns or joins and a partial aggregation.
+// docs/design/parallel-query.md has the protocol, and docs/formats/fragments.md the bytes.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
+#include "common/fragment/join.h"
 #include "common/sql/aggregates.h"
 #include "common/sql/batch/join_filter.h"
 #include "common/sql/expr.h"
@@ -57,11 +58,13 @@ struct KeyFilter {
 inline constexpr size_t kKeyFiltersMax = 8;
 inline constexpr size_t kKeyFilterBytesMax = 1u << 20;  // of all together
 
-// All expressions are portable (portable.h), and their slots are positions in `columns`.
+// All expressions are portable (portable.h), and their slots are positions in `columns`, followed
+// by the values of each earlier join.
 struct Fragment {
   std::vector<sql::RowColumn> columns;  // by rising id
   sql::ExprPtr filter;                  // may be null
   bool aggregates = false;
+  std::vector<Join> joins;         // requires `aggregates`, and version 2
   std::vector<sql::ExprPtr> keys;  // of the groups, or of the reduction
   std::vector<Call> calls;
   bool unicode = false;  // SessionContext::UnicodeAware()

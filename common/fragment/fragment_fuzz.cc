@@ -75,6 +75,25 @@ std::vector<sql::ExprPtr> ColumnsFor(const std::vector<sql::TypeOid>& types) {
   return args;
 }
 
+// Returns a fragment that groups by a value of the joined table, in which one key has two rows.
+fragment::Fragment JoiningSeed(fragment::JoinKind kind) {
+  constexpr auto kJoinedSlot = static_cast<uint32_t>(std::size(kSamples));
+  fragment::Fragment seed;
+  seed.columns = SampleColumns();
+  seed.aggregates = true;
+  seed.keys.push_back(sql::MakeColumn(kJoinedSlot, {oid::kText}));
+  auto rows = std::make_unique<fragment::JoinRows>(
+      std::vector<sql::Type>{{oid::kInt8}}, std::vector<sql::Type>{{oid::kText}, {oid::kBool}});
+  for (const bool passes : {false, true}) {
+    const sql::Row row = {sql::Datum::Int(3), sql::Datum::String("three"),
+                          sql::Datum::Bool(passes)};
+    rows->Add(row.data());
+  }
+  seed.joins.push_back({kind, ColumnsFor({oid::kInt4}),
+                        sql::MakeColumn(kJoinedSlot + 1, {oid::kBool}), std::move(rows)});
+  return seed;
+}
+
 }  // namespace
 
 void FuzzOne(ByteView input) {
@@ -95,6 +114,9 @@ std::vector<Bytes> FuzzSeeds() {
       FuzzInput(1, fragment::EncodeFragmentRequest({Version(7), "a", "b", 100, "fragment"})),
       FuzzInput(2, fragment::EncodeFragmentReply({9, {"a", "b"}, "records"})),
       FuzzInput(2, fragment::EncodeFragmentReply({9, {}, "", fragment::RowCounts{3, 2, 1, true}}))};
+  for (const auto kind : {fragment::JoinKind::kLeft, fragment::JoinKind::kSemi}) {
+    seeds.push_back(FuzzInput(0, fragment::EncodeFragment(JoiningSeed(kind))));
+  }
   for (const auto reduction : {fragment::Reduction::kDistinct, fragment::Reduction::kTop}) {
     fragment::Fragment seed;
     seed.columns = SampleColumns();

@@ -195,8 +195,20 @@ bool IsPortableCall(const Call& call) {
   return takes_any ? call.args.size() == 1 : Takes(aggregate->args, call.args);
 }
 
+bool HasPortableKeys(const Join& join) {
+  const auto fits = [](const ExprPtr& key, const sql::Type& type) {
+    return key != nullptr && IsPortableKey(*key) && Widens(key->type.oid, type.oid);
+  };
+  return !join.keys.empty() && std::ranges::equal(join.keys, join.rows->key_types(), fits);
+}
+
+bool AddsFloats(const sql::Aggregate& aggregate) {
+  return aggregate.sort_operator.empty() &&
+         (Among(aggregate.args, oid::kFloat4) || Among(aggregate.args, oid::kFloat8));
+}
+
 bool FitsOldestVersion(const Fragment& fragment) {
-  bool fits = true;
+  bool fits = fragment.joins.empty();
   const auto check = [&fits](const ExprPtr& expr) {
     if (expr == nullptr) return;
     sql::Visit(*expr, [&fits](const Expr& node) {
@@ -212,6 +224,7 @@ bool FitsOldestVersion(const Fragment& fragment) {
   for (const Call& call : fragment.calls) {
     std::ranges::for_each(call.args, check);
     check(call.filter);
+    fits = fits && !AddsFloats(*call.aggregate);
   }
   return fits;
 }

@@ -30,6 +30,9 @@ bool IsPortableValue(sql::TypeOid type, const sql::Datum& value);
 bool IsPortableNode(const sql::Expr& node);
 bool IsPortableKey(const sql::Expr& key);
 bool IsPortableCall(const Call& call);
+bool HasPortableKeys(const Join& join);
+// Returns whether the aggregate adds floats, so that its result depends on how the rows are split.
+bool AddsFloats(const sql::Aggregate& aggregate);
 // Returns whether members that know only kOldestFragmentVersion can run the fragment.
 bool FitsOldestVersion(const Fragment& fragment);
 // Returns whether no later conjunct may be tested before this one. The planner wraps row-level
@@ -61,6 +64,10 @@ class Translator {
   // Translates later expressions as ones over another row, in which slot i is slot slots[i] of the
   // present one, or is not available if that is -1.
   void MapSlots(std::span<const int> slots);
+  // Makes the row longer by these slots, which are given as in the constructor.
+  void AppendSlots(std::span<const int> slots) {
+    slots_.insert(slots_.end(), slots.begin(), slots.end());
+  }
   // These return false if the key or call is not portable.
   bool AddKey(const sql::Expr& key, Fragment* fragment);
   bool AddCall(const sql::Aggregate& aggregate, std::span<const sql::ExprPtr> args,

@@ -19,13 +19,13 @@ sql::SqlStatus TooLarge() {
   return {"54000", "the fragment needs too much memory"};
 }
 
-// FoldConstants() also sorts long IN lists.
-Fragment WithFoldedFilter(Fragment fragment) {
-  if (fragment.filter != nullptr) sql::FoldConstants(&fragment.filter);
-  return fragment;
-}
-
 }  // namespace
+
+// FoldConstants() also sorts long IN lists.
+std::shared_ptr<const Fragment> PrepareFragment(Fragment fragment) {
+  if (fragment.filter != nullptr) sql::FoldConstants(&fragment.filter);
+  return std::make_shared<const Fragment>(std::move(fragment));
+}
 
 Status RefusalOf(const sql::SqlStatus& status) {
   if (status.ok()) return Status::Ok();
@@ -34,11 +34,18 @@ Status RefusalOf(const sql::SqlStatus& status) {
 }
 
 Runner::Runner(Fragment fragment, std::function<bool()> expired)
-    : fragment_(WithFoldedFilter(std::move(fragment))),
+    : Runner(PrepareFragment(std::move(fragment)), RowTypes::kClaimed, std::move(expired)) {}
+
+Runner::Runner(std::shared_ptr<const Fragment> prepared, RowTypes types,
+               std::function<bool()> expired)
+    : prepared_(std::move(prepared)),
+      types_(types),
       expired_(std::move(expired)),
       decoder_(fragment_.columns),
       decoded_(fragment_.columns.size()),
-      filter_(fragment_.filter.get(), &context_, [this] { return CheckCancel(); }) {
+      filter_(fragment_.filter.get(), &context_, [this] { return CheckCancel(); }),
+      joiner_(fragment_.joins, fragment_.columns.size(), &context_,
+              [this] { return CheckCancel(); }) {
   context_.session = this;
   if (fragment_.aggregates || fragment_.reduction != Reduction::kNone) PrepareKeysAndCalls();
   if (fragment_.reduction == Reduction::kTop) top_.emplace(fragment_);
@@ -93,11 +100,15 @@ sql::SqlStatus Runner::AddStored(std::span<const ByteView> rows) {
 sql::SqlStatus Runner::AddBatch(std::span<const ByteView> stored) {
   SQL_RETURN_IF_ERROR(CheckCancel());
   decoded_.Reserve(stored.size());
-  for (size_t i = 0; i < stored.size(); ++i) {
-    if (stored[i].size() > kStoredRowBytesMax) return TooLarge();
-    sql::Datum* const row = decoded_.row(i);
-    SQL_RETURN_IF_BASE_ERROR(decoder_.BorrowValues(stored[i], row));
-    // The types are the request's word, which the rows need not bear out.
+  if (std::ranges::any_of(stored, [](ByteView row) { return row.size() > kStoredRowBytesMax; }))
+    return TooLarge();
+  for (size_t i = 0; i < stored.size(); i += sql::RowDecoder::kRowsTogether) {
+    const size_t count = std::min(stored.size() - i, sql::RowDecoder::kRowsTogether);
+    SQL_RETURN_IF_BASE_ERROR(decoder_.BorrowRows(
+        stored.subspan(i, count), stored.subspan(i + count), decoded_.row(i), decoded_.width()));
+  }
+  for (size_t i = 0; types_ == RowTypes::kClaimed && i < stored.size(); ++i) {
+    const sql::Datum* const row = decoded_.row(i);
     for (size_t column = 0; column < decoded_.width(); ++column) {
       if (!IsPortableValue(fragment_.columns[column].type.oid, row[column])) return TooLarge();
     }
@@ -118,6 +129,10 @@ sql::RowBatch Runner::KeepMatching(sql::RowBatch rows) {
 }
 
 sql::SqlStatus Runner::AddPassed(sql::RowBatch rows) {
+  return joiner_.Apply(rows, [this](sql::RowBatch joined) { return AddJoined(joined); });
+}
+
+sql::SqlStatus Runner::AddJoined(sql::RowBatch rows) {
   if (!values_) {
     for (const sql::Datum* row : rows) SQL_RETURN_IF_ERROR(AppendRecord(RecordOf(row)));
     return {};
@@ -153,10 +168,15 @@ sql::SqlStatus Runner::Reduce(sql::RowBatch rows, sql::RowBatch keys) {
 
 sql::SqlResult<uint32_t> Runner::GroupOf(const sql::Datum* row) {
   key_.resize(fragment_.keys.size());
-  for (size_t i = 0; i < key_.size(); ++i) {
-    SQL_RETURN_IF_ERROR(sql::EvalInto(*fragment_.keys[i], context_, row, &key_[i]));
-  }
-  return FindOrAddGroup(key_.data());
+  uint32_t group = sql::KeyTable::kAbsent;
+  SQL_RETURN_IF_ERROR(joiner_.Apply({&row, 1}, [&](sql::RowBatch joined) -> sql::SqlStatus {
+    for (size_t i = 0; i < key_.size(); ++i) {
+      SQL_RETURN_IF_ERROR(sql::EvalInto(*fragment_.keys[i], context_, joined[0], &key_[i]));
+    }
+    SQL_ASSIGN_OR_RETURN(group, FindOrAddGroup(key_.data()));
+    return {};
+  }));
+  return group;
 }
 
 sql::SqlStatus Runner::MergeSaved(uint32_t group, size_t call, const sql::Datum& saved) {
@@ -180,8 +200,9 @@ sql::SqlResult<uint32_t> Runner::FindOrAddGroup(const sql::Datum* key) {
 
 sql::SqlStatus Runner::AddToStates(sql::RowBatch values) {
   uint32_t groups[sql::kBatchRowsMax];
+  sql::KeyTable::Hash hashes[sql::kBatchRowsMax];
+  groups_->FindAll(values, hashes, groups);
   for (size_t i = 0; i < values.size(); ++i) {
-    groups[i] = groups_->Find(values[i], groups_->HashOf(values[i]));
     if (groups[i] != sql::KeyTable::kAbsent) continue;
     SQL_ASSIGN_OR_RETURN(groups[i], FindOrAddGroup(values[i]));
   }

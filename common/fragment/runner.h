@@ -19,12 +19,19 @@ namespace borealis::fragment {
 // the query might not have come to that row; the writer scans the piece itself and finds out.
 Status RefusalOf(const sql::SqlStatus& status);
 
+// Prepares a fragment for runners, which may share it between threads.
+std::shared_ptr<const Fragment> PrepareFragment(Fragment fragment);
+
+// Whether the rows are known to have the fragment's types. A member has only the request's word.
+enum class RowTypes : uint8_t { kClaimed, kKnown };
+
 // Serves one request on one thread.
 class Runner final : private sql::SessionContext {
  public:
   // Requires a decoded fragment. `expired` is asked often; once it is true, the work fails with
   // kDeadlineExceeded.
   Runner(Fragment fragment, std::function<bool()> expired);
+  Runner(std::shared_ptr<const Fragment> prepared, RowTypes types, std::function<bool()> expired);
   ~Runner() override;
 
   // Takes the next rows in key order.
@@ -47,7 +54,8 @@ class Runner final : private sql::SessionContext {
   // Takes the next record of the reply. Requires that there is no reduction.
   sql::SqlStatus AppendRecord(ByteView record);
   // Returns the group of the next row, without adding the row to its states. Reads only the columns
-  // of the keys.
+  // of the keys and joins. Requires that the joins make at most one row of it; KeyTable::kAbsent if
+  // they make none.
   sql::SqlResult<uint32_t> GroupOf(const sql::Datum* row);
   // Adds rows to a state of a group, as AggregateState::MergeSaved() does.
   sql::SqlStatus MergeSaved(uint32_t group, size_t call, const sql::Datum& saved);
@@ -60,18 +68,22 @@ class Runner final : private sql::SessionContext {
   void PrepareKeysAndCalls();
   sql::SqlStatus AddBatch(std::span<const ByteView> stored);
   sql::RowBatch KeepMatching(sql::RowBatch rows);
+  sql::SqlStatus AddJoined(sql::RowBatch rows);
   ByteView RecordOf(const sql::Datum* row);
   sql::SqlStatus Reduce(sql::RowBatch rows, sql::RowBatch keys);
   sql::SqlResult<uint32_t> FindOrAddGroup(const sql::Datum* key);
   sql::SqlStatus AddToStates(sql::RowBatch values);
   sql::SqlStatus SaveGroups();
 
-  const Fragment fragment_;
+  const std::shared_ptr<const Fragment> prepared_;
+  const Fragment& fragment_ = *prepared_;
+  const RowTypes types_;
   const std::function<bool()> expired_;
   sql::EvalContext context_;
   const sql::RowDecoder decoder_;
   sql::BatchBuffer decoded_;
   sql::BatchFilter filter_;
+  Joiner joiner_;
   std::vector<const sql::Datum*> matching_;
   Bytes records_;
   Bytes record_;

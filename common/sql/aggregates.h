@@ -56,7 +56,8 @@ struct Aggregate {
   // pg_aggregate.aggsortop: "<" if the result is the first non-null value in ascending order (min),
   // ">" if in descending order (max), else empty.
   std::string_view sort_operator = {};
-  // States can be saved, and merging them gives exactly the result of adding all rows to one.
+  // States can be saved, and merging them gives the result of adding all rows to one, apart from
+  // the rounding of floating-point sums.
   bool partial = false;
   // Calls states[i]->Add(rows[i] + offset) for each i below `count`, without virtual calls. May be
   // null.

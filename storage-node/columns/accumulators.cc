@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "common/fragment/portable.h"
 #include "common/sql/numbers/small_numeric.h"
 
 namespace borealis::columns {
@@ -48,7 +49,7 @@ std::optional<Accumulators> Accumulators::Make(const SegmentView& view, fragment
 bool Accumulators::AddCall(size_t index, bool other_rows) {
   const fragment::Call& call = runner_->fragment().calls[index];
   const std::optional<Fold> fold = FoldOf(call.aggregate->name);
-  if (!fold) return false;
+  if (!fold || fragment::AddsFloats(*call.aggregate)) return false;
   const sql::Expr* const arg = call.args.empty() ? nullptr : call.args[0].get();
   const bool by_cases = arg != nullptr && arg->kind == sql::ExprKind::kCase;
   // Of 1.0 and 1.00, min and max return the later one, and Flush() comes out of turn.
@@ -148,6 +149,7 @@ void Accumulators::AddToSubset(Subset* subset, size_t first_row, Selection rows,
 
 sql::SqlStatus Accumulators::Flush(std::span<const uint32_t> groups) {
   for (uint32_t number = 1; number <= groups.size(); ++number) {
+    if (groups[number - 1] == sql::KeyTable::kAbsent) continue;
     for (const Source& source : sources_) {
       const sql::Datum saved = SavedState(source, number);
       if (saved.is_null()) continue;

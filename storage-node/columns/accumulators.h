@@ -23,7 +23,8 @@ class Accumulators {
   bool HasRoomFor(size_t combinations) const;
   // Adds the selected rows of a block. `numbers` has their combinations, of which there are `size`.
   void Add(size_t first_row, Selection rows, const uint32_t* numbers, uint32_t size);
-  // Merges the totals of combination i + 1 into the runner's group groups[i].
+  // Merges the totals of combination i + 1 into the runner's group groups[i], unless that is
+  // KeyTable::kAbsent.
   sql::SqlStatus Flush(std::span<const uint32_t> groups);
 
  private:

@@ -29,18 +29,11 @@ class RowConsumer {
     const fragment::Fragment& fragment = runner->fragment();
     for (const sql::ExprPtr& key : fragment.keys) AddSlots(*key, &key_slots_);
     std::iota(used_slots_.begin(), used_slots_.end(), 0);
-    if (fragment.aggregates) {
-      used_slots_ = key_slots_;
-      for (const fragment::Call& call : fragment.calls) {
-        for (const sql::ExprPtr& arg : call.args) AddSlots(*arg, &used_slots_);
-        if (call.filter != nullptr) AddSlots(*call.filter, &used_slots_);
-      }
-      accumulators_ = Accumulators::Make(view, runner, changed->has_rows());
-    }
+    if (fragment.aggregates) PrepareAggregation(fragment);
     if (accumulators_ || fragment.reduction == fragment::Reduction::kDistinct) {
       grouping_ = Grouping::Make(view, key_slots_);
     }
-    if (accumulators_ && !(grouping_ && accumulators_->HasRoomFor(grouping_->size_max()))) {
+    if (accumulators_ && !(grouping_ && PaysToAccumulate(fragment))) {
       accumulators_.reset();
       grouping_.reset();
     }
@@ -64,6 +57,35 @@ class RowConsumer {
   }
 
  private:
+  // If the joins make at most one row of each, the columns that they read decide its group, like
+  // those of the keys. They are then run once for each combination of those columns.
+  void PrepareAggregation(const fragment::Fragment& fragment) {
+    bool one_row_each = true;
+    for (const fragment::Join& join : fragment.joins) {
+      for (const sql::ExprPtr& key : join.keys) AddSlots(*key, &key_slots_);
+      if (join.condition != nullptr) AddSlots(*join.condition, &key_slots_);
+      one_row_each = one_row_each && (join.stops_at_match() || join.rows->has_unique_keys());
+    }
+    const auto is_joined = [this](uint32_t slot) { return slot >= view_.width(); };
+    std::erase_if(key_slots_, is_joined);
+    used_slots_ = key_slots_;
+    for (const fragment::Call& call : fragment.calls) {
+      for (const sql::ExprPtr& arg : call.args) AddSlots(*arg, &used_slots_);
+      if (call.filter != nullptr) AddSlots(*call.filter, &used_slots_);
+    }
+    const bool calls_read_joins = std::erase_if(used_slots_, is_joined) > 0;
+    if (one_row_each && !calls_read_joins) {
+      accumulators_ = Accumulators::Make(view_, runner_, changed_->has_rows());
+    }
+  }
+
+  bool PaysToAccumulate(const fragment::Fragment& fragment) const {
+    constexpr size_t kRowsPerJoinedCombination = 16;
+    return accumulators_->HasRoomFor(grouping_->size_max()) &&
+           (fragment.joins.empty() ||
+            grouping_->size_max() * kRowsPerJoinedCombination <= view_.rows());
+  }
+
   sql::SqlStatus AddRecords(size_t first_row, Selection rows) {
     record_.resize(view_.stored_bytes_max());
     for (const uint16_t offset : rows) {

@@ -38,12 +38,24 @@ TEMPLATES = {
 }
 AGGREGATES = ["count(*)", "count({t})", "count(doc)", "sum({i})", "sum({n})", "avg({i})", "avg({n})", "min({t})", "max({i})", "min({n})",
               "max({d})", "max({f})", "max(code)", "bool_or({b})", "bit_xor({i})", "var_samp({n})", "sum({i}) FILTER (WHERE {b})",
-              "count(*) FILTER (WHERE {b})"]
-WRITER_AGGREGATES = ["sum({f})", "avg({f})", "count(DISTINCT {i})", "md5(string_agg({t}, ','))", "sum(span)"]
+              "count(*) FILTER (WHERE {b})",
+              # Sums of quarters are exact in any order.
+              "sum(small * 0.25::float8)", "avg(k::real)", "round(stddev(small::float8)::numeric, 6)", "round(regr_sxy(k, small)::numeric / 1e9, 7)"]
+SOURCES = ["facts"] * 6 + [
+    "facts JOIN kinds USING (k)",
+    "facts LEFT JOIN kinds USING (k)",
+    "facts JOIN labels ON label = tag",
+    "facts LEFT JOIN labels ON label = tag AND weight > small",
+    "facts JOIN kinds USING (k) LEFT JOIN labels ON weight = length(name) * 10",
+    "facts JOIN labels ON short = code AND weight = added * 20",
+    "(SELECT * FROM facts WHERE EXISTS (SELECT FROM kinds WHERE kinds.k = facts.k AND length(name) < small)) facts",
+    "(SELECT * FROM facts WHERE NOT EXISTS (SELECT FROM labels WHERE label = tag)) facts",
+]
+WRITER_AGGREGATES = ["sum({f} ORDER BY id)", "count(DISTINCT {i})", "md5(string_agg({t}, ','))", "sum(span)"]
 
 
 def create_tables(session: Connection, rows: int) -> None:
-    """Makes `facts`, with old versions, deleted rows and an added column, and the small `kinds`."""
+    """Makes `facts`, with old versions, deleted rows and an added column, and the small `kinds` and `labels`."""
     session.query(f"""
         CREATE TYPE mood AS ENUM ('sad', 'ok', 'glad');
         CREATE TABLE facts (id int PRIMARY KEY, small smallint, k int, big bigint, price numeric(10, 2), free numeric, ratio float8,
@@ -51,6 +63,8 @@ def create_tables(session: Connection, rows: int) -> None:
             span interval);
         CREATE TABLE kinds (k int, name text);
         INSERT INTO kinds SELECT i % 9, 'kind ' || i FROM generate_series(0, 11) i;
+        CREATE TABLE labels (label varchar(9), short char(3), weight bigint, title text);
+        INSERT INTO labels SELECT 'tag ' || nullif(i, 2), 'c' || i, i * 20, 'a title that is not inline ' || i % 2 FROM generate_series(0, 4) i;
         INSERT INTO facts SELECT i * (1 + i / 200) - 50, nullif(i % 100, 17), nullif(i % 13, 12), i::bigint * 7919 % 100003 * 40000,
             nullif(i % 500, 3) * 0.37 - 20, CASE i % 4 WHEN 0 THEN 1.0 WHEN 1 THEN 1.00 WHEN 2 THEN i * 1e17 ELSE i * 0.001 END,
             CASE WHEN i = 333 THEN 'NaN'::float8 ELSE nullif(i % 31, 0) / 7.0 END, i % 9 * 0.1, 'tag ' || nullif(i % 5, 4),
@@ -60,6 +74,7 @@ def create_tables(session: Connection, rows: int) -> None:
         FROM generate_series(1, {rows}) i""")
     session.query("ALTER TABLE facts ADD COLUMN added int DEFAULT 42")
     session.query("UPDATE facts SET added = nullif(small % 4, 0) WHERE id % 7 = 0; DELETE FROM facts WHERE id % 11 = 0")
+    session.query("ANALYZE kinds, labels")
 
 
 class Generator:
@@ -82,10 +97,12 @@ class Generator:
         """Returns a query with a defined order. It has the mark /*rows*/ at the end of its conditions."""
         choice = self.random.choice
         ranges = choice(["true", "true", "id BETWEEN 20 AND 900", "(id < 100 OR id > 400)"])
-        source = choice(["facts"] * 4 + ["facts JOIN kinds USING (k)", "facts LEFT JOIN kinds USING (k)"])
+        source = choice(SOURCES)
         rest = f"FROM {source} WHERE {' AND '.join([ranges, *self.some(['{b}', '({b} OR {b})'], 2)])} /*rows*/"
         values = self.some(["{i}", "{n}", "{f}", "{t}", "{d}", "{b}", "mood", "code", "free"], 2)
-        calls = self.some(AGGREGATES, 4) + (self.some(WRITER_AGGREGATES, 1) if self.random.random() < 0.2 else [])
+        joined = ["title", "weight"] if "JOIN labels" in source else []
+        values += joined[:self.random.randint(0, 2)]
+        calls = self.some(AGGREGATES + [f"max({column})" for column in joined * 2], 4) + (self.some(WRITER_AGGREGATES, 1) if self.random.random() < 0.2 else [])
         keys = [f"CASE WHEN id IS NULL THEN NULL ELSE {value} END" if self.random.random() < 0.1 else value for value in values]
         positions = ", ".join(str(i + 1) for i in range(len(keys)))
         return choice([

@@ -78,6 +78,9 @@ std::vector<size_t> PositionsUsed(const catalog::TableDescriptor& table,
     }
   }
   if (expressions.predicate != nullptr) sql::Visit(*expressions.predicate, note);
+  for (const ColumnId column : index.included) {
+    if (index.covering) used.insert(static_cast<size_t>(table.ColumnPosition(column)));
+  }
   return {used.begin(), used.end()};
 }
 

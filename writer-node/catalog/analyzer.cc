@@ -4,7 +4,7 @@
 
 #include "common/base/checksum.h"
 #include "writer-node/catalog/encoding.h"
-#include "writer-node/catalog/row_keys.h"
+#include "writer-node/catalog/index_entries.h"
 #include "writer-node/catalog/statistics.h"
 
 namespace borealis::catalog {
@@ -23,7 +23,20 @@ constexpr std::chrono::milliseconds kAutoPause{2};  // between pages
 constexpr double kAutoRowsMin = 200;
 constexpr double kAutoShare = 0.1;
 
-// A uniform sample of a table's rows (Vitter's algorithm R), as the values' statistics keys.
+// The finalizer of SplitMix64. The same rows always give the same statistics.
+uint64_t Scrambled(uint64_t n) {
+  n = (n ^ (n >> 30)) * 0xBF58476D1CE4E5B9ull;
+  n = (n ^ (n >> 27)) * 0x94D049BB133111EBull;
+  return n ^ (n >> 31);
+}
+
+// Returns the place of the next item in a uniform sample, by Vitter's algorithm R. The item is left
+// out if that is not below the capacity.
+uint64_t SampleSlotAfter(uint64_t items, size_t capacity) {
+  return items < capacity ? items : Scrambled(items) % (items + 1);
+}
+
+// A uniform sample of a table's rows, as the values' statistics keys.
 class RowSample {
  public:
   explicit RowSample(const TableDescriptor& table)
@@ -34,8 +47,7 @@ class RowSample {
         values_(table.columns.size()) {}
 
   Status Offer(ByteView stored) {
-    const uint64_t slot = rows_ < capacity_ ? rows_ : Scrambled(rows_) % (rows_ + 1);
-    ++rows_;
+    const uint64_t slot = SampleSlotAfter(rows_++, capacity_);
     if (slot >= capacity_) return Status::Ok();
     RETURN_IF_ERROR(decoder_.Decode(stored, row_.data()));
     for (size_t i = 0; i < row_.size(); ++i) {
@@ -65,13 +77,6 @@ class RowSample {
   }
 
  private:
-  // The finalizer of SplitMix64. The same rows always give the same statistics.
-  static uint64_t Scrambled(uint64_t n) {
-    n = (n ^ (n >> 30)) * 0xBF58476D1CE4E5B9ull;
-    n = (n ^ (n >> 27)) * 0x94D049BB133111EBull;
-    return n ^ (n >> 31);
-  }
-
   const TableDescriptor& table_;
   const sql::RowDecoder decoder_;
   const size_t capacity_;
@@ -151,15 +156,10 @@ std::vector<std::vector<ColumnId>> IndexPrefixes(const TableDescriptor& table) {
   return groups;
 }
 
-// Returns the records of the column groups, or none while the cluster may go back to release 0.2.
-Result<Bytes> SummarizeGroups(txn::Txn* txn, const TableDescriptor& table, const RowSample& sample,
+Result<Bytes> SummarizeGroups(const TableDescriptor& table, const RowSample& sample,
                               const std::function<Status()>& between_groups) {
   Bytes records;
-  const std::vector<std::vector<ColumnId>> groups = IndexPrefixes(table);
-  if (groups.empty()) return records;
-  const Result<uint32_t> level = txn->storage()->LevelInForce(kLevelWait);
-  if (!level.ok() || *level < wire::kLevel3) return records;
-  for (const std::vector<ColumnId>& group : groups) {
+  for (const std::vector<ColumnId>& group : IndexPrefixes(table)) {
     std::vector<uint64_t> hashes = sample.Combinations(group);
     std::ranges::sort(hashes);
     std::vector<ValueRun> runs;
@@ -176,24 +176,83 @@ Result<Bytes> SummarizeGroups(txn::Txn* txn, const TableDescriptor& table, const
   return records;
 }
 
-}  // namespace
-
-Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
-                    const std::function<Status()>& between_pages) {
-  RowSample sample(table);
+Status ScanToAnalyze(txn::Txn* txn, const TableDescriptor& table, const IndexDescriptor& index,
+                     const std::function<Status()>& between_pages,
+                     const std::function<Status(const txn::KeyValue&)>& visit) {
   txn::ScanSpec spec;
-  spec.start = wire::MakeKeyPrefix(wire::Keyspace::kUser, table.id, table.primary.id);
+  spec.start = wire::MakeKeyPrefix(wire::Keyspace::kUser, table.id, index.id);
   spec.end = wire::PrefixEnd(spec.start);
   spec.rows_max = kPageRows;
   for (bool more = true; more;) {
     // No answer depends on these rows, so a serializable transaction need not record them.
     ASSIGN_OR_RETURN(const txn::ScanPage page, txn->Scan(spec, txn::ReadRecord::kByCaller));
-    for (const txn::KeyValue& row : page.rows) RETURN_IF_ERROR(sample.Offer(row.value));
+    for (const txn::KeyValue& row : page.rows) RETURN_IF_ERROR(visit(row));
     more = page.more;
     spec.start = page.resume;
     RETURN_IF_ERROR(between_pages());
   }
-  ASSIGN_OR_RETURN(const Bytes groups, SummarizeGroups(txn, table, sample, between_pages));
+  return Status::Ok();
+}
+
+// The values of an index's expressions are read from its entries, so no user's code has to run.
+Status SummarizeExpressions(txn::Txn* txn, const TableDescriptor& table,
+                            const IndexDescriptor& index,
+                            const std::function<Status()>& between_pages, Bytes* out) {
+  const auto is_sampled = [](const IndexColumn& part) {
+    return !part.expression_sql.empty() && sql::IsKeyDecodable(part.type());
+  };
+  if (!HasEntries(index) || index.state != IndexState::kPublic || !index.predicate_sql.empty() ||
+      std::ranges::none_of(index.columns, is_sampled)) {
+    return Status::Ok();
+  }
+  const IndexCodec codec(table, index);
+  std::vector<std::vector<Bytes>> samples(index.columns.size());
+  uint64_t entries = 0;
+  RETURN_IF_ERROR(
+      ScanToAnalyze(txn, table, index, between_pages, [&](const txn::KeyValue& entry) -> Status {
+        const uint64_t slot = SampleSlotAfter(entries++, kSampleRowsMax);
+        ByteView rest = wire::KeySuffix(entry.key);
+        for (size_t i = 0; slot < kSampleRowsMax && i < samples.size(); ++i) {
+          sql::Datum value;
+          RETURN_IF_ERROR(sql::DecodeKeyColumn(codec.columns()[i], &rest, &value));
+          if (!is_sampled(index.columns[i])) continue;
+          if (slot == samples[i].size()) samples[i].emplace_back();
+          samples[i][slot] =
+              value.is_null() ? Bytes() : StatisticsKeyOf(codec.columns()[i].type, value);
+        }
+        return Status::Ok();
+      }));
+  for (size_t i = 0; i < samples.size(); ++i) {
+    if (samples[i].empty()) continue;
+    std::ranges::sort(samples[i]);
+    AppendExpressionStatistics(index, i, Summarize(samples[i], static_cast<double>(entries)), out);
+    RETURN_IF_ERROR(between_pages());
+  }
+  return Status::Ok();
+}
+
+// Returns the records of column groups and expressions, or none while the cluster may go back to
+// release 0.2.
+Result<Bytes> SummarizeIndexes(txn::Txn* txn, const TableDescriptor& table, const RowSample& sample,
+                               const std::function<Status()>& between_steps) {
+  const Result<uint32_t> level = txn->storage()->LevelInForce(kLevelWait);
+  if (!level.ok() || *level < wire::kLevel3) return Bytes();
+  ASSIGN_OR_RETURN(Bytes records, SummarizeGroups(table, sample, between_steps));
+  for (const IndexDescriptor& index : table.secondary) {
+    RETURN_IF_ERROR(SummarizeExpressions(txn, table, index, between_steps, &records));
+  }
+  return records;
+}
+
+}  // namespace
+
+Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
+                    const std::function<Status()>& between_pages) {
+  RowSample sample(table);
+  RETURN_IF_ERROR(
+      ScanToAnalyze(txn, table, table.primary, between_pages,
+                    [&sample](const txn::KeyValue& row) { return sample.Offer(row.value); }));
+  ASSIGN_OR_RETURN(const Bytes of_indexes, SummarizeIndexes(txn, table, sample, between_pages));
   Bytes encoded = EncodeTableStatistics(table, sample.rows());
   for (size_t i = 0; i < table.columns.size(); ++i) {
     std::vector<Bytes> values = sample.Take(i);
@@ -203,7 +262,7 @@ Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
                            &encoded);
     RETURN_IF_ERROR(between_pages());
   }
-  encoded += groups;
+  encoded += of_indexes;
   // The READ keeps the statistics from outliving their table. Otherwise the last writer wins.
   RETURN_IF_ERROR(txn->AddRead(TableKey(table.id)));
   return txn->Put(StatisticsKey(table.id), encoded, wire::AccessKind::kWriteUnchecked);

@@ -125,6 +125,7 @@ void Fields(V& v, IndexDescriptor*) {
   v(7, &IndexDescriptor::clustered);
   v(8, &IndexDescriptor::comment);
   v(9, &IndexDescriptor::deferrable);
+  v(10, &IndexDescriptor::covering);
   v(50, &IndexDescriptor::replica_identity);
   v(60, &IndexDescriptor::parent);
 }

@@ -103,6 +103,7 @@ struct IndexDescriptor {
 
   Oid parent = 0;                 // the partitioned index that it is attached to
   bool replica_identity = false;  // named by REPLICA IDENTITY USING INDEX
+  bool covering = false;          // its entries hold the values of `included`; from level 3 on
 
   bool is_exclusion() const { return !columns.empty() && !columns[0].excludes_with.empty(); }
   friend bool operator==(const IndexDescriptor&, const IndexDescriptor&) = default;

@@ -14,6 +14,12 @@ IndexCodec::IndexCodec(const TableDescriptor& table, const IndexDescriptor& inde
     columns_.push_back({table.KeyType(column), column.descending, column.nulls_first});
     positions_.push_back(position);
   }
+  for (uint32_t i = 0; index.covering && i < table.columns.size(); ++i) {
+    const ColumnDescriptor& column = table.columns[i];
+    if (std::ranges::count(index.included, column.id) == 0) continue;
+    included_.push_back({column.id, column.type()});
+    included_positions_.push_back(i);
+  }
 }
 
 bool IndexCodec::CanCollide(const std::vector<sql::Datum>& values) const {
@@ -100,6 +106,13 @@ IndexEntry TableCodec::EntryOfValues(const IndexCodec& index, const std::vector<
   } else {
     primary_.AppendColumns(row, &entry.key);
   }
+  if (index.included().empty()) return entry;
+  sql::Row included;
+  included.reserve(index.included().size());
+  for (const uint32_t position : index.included_positions()) included.push_back(row[position]);
+  // Builds and checks compare entries by their bytes, so those must not depend on the schema
+  // version.
+  sql::EncodeRow(0, index.included(), included.data(), &entry.value);
   return entry;
 }
 

@@ -6,7 +6,8 @@
 //   other entry   key = prefix(index), its columns, the primary key's columns   value empty
 //
 // An entry of a unique index is written as "other" if it has a NULL that collides with nothing, or
-// if the index is deferrable and so may hold duplicates for a while.
+// if the index is deferrable and so may hold duplicates for a while. The value of a covering
+// index's entry is a row of the included columns.
 //
 // Used by the executor for DML and scans, and by DDL for building indexes.
 #pragma once
@@ -36,6 +37,9 @@ class IndexCodec {
   // methods that take a table's row require that there is none (see index_entries.h).
   const std::vector<int>& positions() const { return positions_; }
   const std::vector<sql::KeyColumn>& columns() const { return columns_; }
+  // Return the columns that the value of an entry holds, and their positions in the table's row.
+  const std::vector<sql::RowColumn>& included() const { return included_; }
+  const std::vector<uint32_t>& included_positions() const { return included_positions_; }
 
   // Returns whether equal values count as duplicates: none is NULL, or NULLs are not distinct.
   bool CanCollide(const std::vector<sql::Datum>& values) const;
@@ -57,6 +61,8 @@ class IndexCodec {
   bool nulls_collide_;
   std::vector<sql::KeyColumn> columns_;
   std::vector<int> positions_;
+  std::vector<sql::RowColumn> included_;
+  std::vector<uint32_t> included_positions_;
 };
 
 struct IndexEntry {

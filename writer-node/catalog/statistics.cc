@@ -28,7 +28,23 @@ double TakeFraction(ByteReader* in) {
   return std::min(1.0, static_cast<double>(in->Varint()) / kFractionUnits);
 }
 
-std::optional<ColumnStatistics> DecodeColumnStatistics(const ColumnDescriptor& column,
+// The column or expression that a record describes.
+struct DescribedColumn {
+  uint64_t id = 0;
+  Oid type_oid = 0;
+  Oid collation = 0;
+};
+
+DescribedColumn SubjectOf(const ColumnDescriptor& column) {
+  return {column.id.value(), column.type_oid, column.collation};
+}
+
+DescribedColumn SubjectOf(const IndexDescriptor& index, size_t position) {
+  const IndexColumn& part = index.columns[position];
+  return {(uint64_t{index.id.value()} << 32) + position, part.type_oid, part.collation};
+}
+
+std::optional<ColumnStatistics> DecodeColumnStatistics(const DescribedColumn& column,
                                                        ByteView bytes) {
   ByteReader in(bytes);
   if (in.Varint() != column.type_oid || in.Varint() != column.collation) return std::nullopt;
@@ -42,6 +58,34 @@ std::optional<ColumnStatistics> DecodeColumnStatistics(const ColumnDescriptor& c
   for (uint64_t n = in.Varint(); n > 0 && in.ok(); --n) out.histogram.push_back(TakeSized(&in));
   if (!in.ok()) return std::nullopt;
   return out;
+}
+
+std::optional<ColumnStatistics> FindValueStatistics(const DescribedColumn& column,
+                                                    ByteView records) {
+  for (ByteReader in(records); in.ok() && in.left() > 0;) {
+    const uint64_t id = in.Varint();
+    const ByteView body = TakeSized(&in);
+    if (id == column.id) return DecodeColumnStatistics(column, body);
+  }
+  return std::nullopt;
+}
+
+void AppendValueStatistics(const DescribedColumn& column, const ColumnStatistics& statistics,
+                           Bytes* out) {
+  Bytes body;
+  PutVarint(&body, column.type_oid);
+  PutVarint(&body, column.collation);
+  PutFraction(&body, statistics.null_fraction);
+  PutVarint(&body, static_cast<uint64_t>(statistics.distinct));
+  PutVarint(&body, statistics.common.size());
+  for (const auto& [value, fraction] : statistics.common) {
+    PutSized(&body, value);
+    PutFraction(&body, fraction);
+  }
+  PutVarint(&body, statistics.histogram.size());
+  for (const ByteView bound : statistics.histogram) PutSized(&body, bound);
+  PutVarint(out, column.id);
+  PutSized(out, body);
 }
 
 }  // namespace
@@ -65,20 +109,12 @@ Bytes EncodeTableStatistics(const TableDescriptor& table, uint64_t rows) {
 
 void AppendColumnStatistics(const ColumnDescriptor& column, const ColumnStatistics& statistics,
                             Bytes* out) {
-  Bytes body;
-  PutVarint(&body, column.type_oid);
-  PutVarint(&body, column.collation);
-  PutFraction(&body, statistics.null_fraction);
-  PutVarint(&body, static_cast<uint64_t>(statistics.distinct));
-  PutVarint(&body, statistics.common.size());
-  for (const auto& [value, fraction] : statistics.common) {
-    PutSized(&body, value);
-    PutFraction(&body, fraction);
-  }
-  PutVarint(&body, statistics.histogram.size());
-  for (const ByteView bound : statistics.histogram) PutSized(&body, bound);
-  PutVarint(out, column.id.value());
-  PutSized(out, body);
+  AppendValueStatistics(SubjectOf(column), statistics, out);
+}
+
+void AppendExpressionStatistics(const IndexDescriptor& index, size_t position,
+                                const ColumnStatistics& statistics, Bytes* out) {
+  AppendValueStatistics(SubjectOf(index, position), statistics, out);
 }
 
 void AppendGroupStatistics(const GroupStatistics& group, Bytes* out) {
@@ -101,12 +137,12 @@ TableStatistics::TableStatistics(const CatalogSnapshot& catalog, const TableDesc
 }
 
 std::optional<ColumnStatistics> TableStatistics::Column(const ColumnDescriptor& column) const {
-  for (ByteReader in(columns_); in.ok() && in.left() > 0;) {
-    const uint64_t id = in.Varint();
-    const ByteView body = TakeSized(&in);
-    if (id == column.id.value()) return DecodeColumnStatistics(column, body);
-  }
-  return std::nullopt;
+  return FindValueStatistics(SubjectOf(column), columns_);
+}
+
+std::optional<ColumnStatistics> TableStatistics::Expression(const IndexDescriptor& index,
+                                                            size_t position) const {
+  return FindValueStatistics(SubjectOf(index, position), columns_);
 }
 
 std::vector<GroupStatistics> TableStatistics::Groups() const {

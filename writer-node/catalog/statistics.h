@@ -6,6 +6,7 @@
 //     varint count and that many of (value, fraction), varint count and that many values
 // From level 3 on, records with the column id 0 may follow. Each describes a group of columns, and
 // has with a varint length in front: varint number of distinct combinations, and varint column ids.
+// An expression of an index is described like a column, with the id 2^32 * index id + its position.
 //
 // A value is a varint length and the bytes of StatisticsKeyOf(), so values of any type compare by
 // their bytes. A fraction is a varint in units of 10^-9. Statistics are advice: what does not
@@ -42,6 +43,9 @@ Bytes StatisticsKeyOf(const sql::Type& type, const sql::Datum& value);
 Bytes EncodeTableStatistics(const TableDescriptor& table, uint64_t rows);
 void AppendColumnStatistics(const ColumnDescriptor& column, const ColumnStatistics& statistics,
                             Bytes* out);
+// `position` is that of an expression among the index's columns.
+void AppendExpressionStatistics(const IndexDescriptor& index, size_t position,
+                                const ColumnStatistics& statistics, Bytes* out);
 void AppendGroupStatistics(const GroupStatistics& group, Bytes* out);
 
 // Reads the statistics of a table from a snapshot. Columns are decoded on demand.
@@ -51,8 +55,9 @@ class TableStatistics {
 
   // Returns none if the table has not been analyzed since it was created or rewritten.
   std::optional<double> rows() const { return rows_; }
-  // The result borrows from this object.
+  // The results borrow from this object.
   std::optional<ColumnStatistics> Column(const ColumnDescriptor& column) const;
+  std::optional<ColumnStatistics> Expression(const IndexDescriptor& index, size_t position) const;
   std::vector<GroupStatistics> Groups() const;
 
  private:

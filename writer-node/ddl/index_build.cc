@@ -4,7 +4,7 @@
 // index cannot commit (catalog/definition_fence.cc). So every later change of a row deletes the
 // row's old entry and writes its new one, and a pass over the table only has to add the entries of
 // untouched rows. It adds each with a READ of the entry's key: if the row has changed meanwhile,
-// that key was deleted and the step loses.
+// that key was deleted or written, and the step loses.
 //
 // Entries are added unchecked, so that no writer loses against the build. For a unique index that
 // leaves two holes: a writer may overwrite an added entry that it has not seen, or delete the one
@@ -193,6 +193,7 @@ SqlStatus PublishIndex(Context& c, const IndexBuild& build) {
     const IndexDescriptor* old = IndexByOid(table, build.replaces);
     if (old == nullptr) return {"42704", "the index was dropped while it was being rebuilt"};
     SQL_RETURN_IF_ERROR(MoveIndexes(c, &table, {{old->id, target.index}}));
+    MutableIndex(&table, target.index)->covering = target.table->FindIndex(target.index)->covering;
   }
   MutableIndex(&table, target.index)->state = catalog::IndexState::kPublic;
   SQL_RETURN_IF_ERROR(c.Put(&table));

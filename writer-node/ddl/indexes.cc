@@ -230,6 +230,16 @@ SqlStatus ResolveIndexTypes(Context& c, const TableDescriptor& table, IndexDescr
   return {};
 }
 
+// The entries of a unique index are locked too, and an upsert locks them before their row. If an
+// UPDATE of an included column wrote them, the two could deadlock, which they do not on PostgreSQL.
+SqlStatus ChooseEntryFormat(Context& c, IndexDescriptor* index) {
+  if (index->included.empty() || index->unique || !HasEntries(*index)) return {};
+  SQL_ASSIGN_OR_RETURN_BASE(const uint32_t level,
+                            c.txn()->storage()->LevelInForce(c.txn()->options().quorum_wait));
+  index->covering = level >= wire::kLevel3;
+  return {};
+}
+
 void AddRowId(TableDescriptor* table) {
   ColumnDescriptor column;
   column.id = std::exchange(table->next_column, table->next_column.Next());
@@ -266,6 +276,7 @@ SqlResult<IndexDescriptor> DescribeIndex(Context& c, const TableDescriptor& tabl
     index.included.push_back(table.FindColumn(name)->id);
   }
   SQL_RETURN_IF_ERROR(ResolveIndexTypes(c, table, &index));
+  SQL_RETURN_IF_ERROR(ChooseEntryFormat(c, &index));
   return index;
 }
 

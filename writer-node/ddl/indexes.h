@@ -23,6 +23,8 @@ SqlResult<std::optional<IndexDescriptor>> DefineIndex(Context& c, const TableDes
 // Returns the table's index with that id, which must exist.
 IndexDescriptor* MutableIndex(TableDescriptor* table, IndexId index);
 IndexId NextIndexId(TableDescriptor* table);
+// Makes the index a covering one if it can be. Requires that it has no entries yet.
+SqlStatus ChooseEntryFormat(Context& c, IndexDescriptor* index);
 // Returns a name that no relation has, nor an index or constraint of `table`, which may be newer
 // than the catalog. `label` is "idx", "key", "pkey" or "excl".
 std::string ChooseIndexName(const Context& c, const TableDescriptor& table,

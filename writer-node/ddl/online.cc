@@ -59,6 +59,7 @@ SqlResult<std::optional<IndexDescriptor>> DefineReplacement(Context& c, TableId 
   index.name = ChooseName(index.name, {}, "ccnew", [&](const std::string& name) {
     return c.catalog().RelationExists(table->schema, name);
   });
+  SQL_RETURN_IF_ERROR(ChooseEntryFormat(c, &index));
   index.unique = index.unique && !index.deferrable;  // which leaves its entries as they are
   index.deferrable = index.clustered = false;
   index.comment.clear();

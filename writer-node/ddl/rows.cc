@@ -282,7 +282,10 @@ SqlStatus RenumberIndexes(Context& c, TableDescriptor* table, IndexId only) {
     if (!only || index.id == only) moved[index.id] = NextIndexId(table);
   };
   renumber(table->primary);
-  for (const IndexDescriptor& index : table->secondary) renumber(index);
+  for (IndexDescriptor& index : table->secondary) {
+    renumber(index);
+    if (moved.contains(index.id)) SQL_RETURN_IF_ERROR(ChooseEntryFormat(c, &index));
+  }
   return MoveIndexes(c, table, moved);
 }
 

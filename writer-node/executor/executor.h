@@ -42,6 +42,7 @@ struct Profile;
 namespace borealis::executor {
 
 class CodeHost;    // code_host.h
+class HelperPool;  // helpers.h
 class PlanSource;  // plan_source.h
 
 // What an execution borrows from its session, for its whole life.
@@ -65,6 +66,8 @@ struct ExecContext {
   spill::Space space = {};              // for what exceeds work_mem
   planner::Profile* profile = nullptr;  // of EXPLAIN ANALYZE
   CodeHost* code = nullptr;             // runs triggers; may be null if the plan runs no code
+  HelperPool* helpers = nullptr;
+  size_t helpers_max = 0;  // so many of its threads may work for one operator
 };
 
 class Execution {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "common/env/loop_lock.h"
 #include "writer-node/catalog/definition_fence.h"
@@ -63,6 +64,7 @@ class FamilyScanOp final : public Operator {
   }
 
   void OfferGroupSink(PartialGroupSink* sink) override { sink_ = sink; }
+  void ExpectRows(size_t rows) override { expected_rows_ = rows; }
 
   bool OfferFilter(const PushedFilter& filter) override {
     const bool is_column = filter.slot < node_.family->members[0].positions.size();
@@ -112,6 +114,7 @@ class FamilyScanOp final : public Operator {
         if (position >= 0) scan->OfferFilter(filter.At(static_cast<size_t>(position)));
       }
     }
+    if (expected_rows_) scan->ExpectRows(*expected_rows_);
     SQL_RETURN_IF_ERROR(scan->Open());
     return scan.get();
   }
@@ -201,6 +204,7 @@ class FamilyScanOp final : public Operator {
   const Datum* own_values_ = nullptr;  // own_ as a batch
   sql::BatchBuffer widened_;
   PartialGroupSink* sink_ = nullptr;
+  std::optional<size_t> expected_rows_;
   std::vector<PushedFilter> filters_;
 };
 

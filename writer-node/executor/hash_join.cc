@@ -8,20 +8,22 @@
 #include "writer-node/executor/join_table.h"
 #include "writer-node/executor/operators.h"
 #include "writer-node/executor/read_ahead.h"
+#include "writer-node/executor/scan_fragment.h"
 
 namespace borealis::executor {
 namespace {
 
-// Returns whether the left side is so much smaller that its keys should filter the right side, and
-// not the other way round. That is common where the kind of join fixes the sides.
+// Returns whether the left side is so much smaller or cheaper that its keys should filter the right
+// side, and not the other way round. That is common where the kind of join fixes the sides.
 bool ReadsLeftFirst(const ExecState& state, const planner::HashJoin& node) {
-  constexpr double kRightRowsMin = 1000, kSizeFactor = 8;
+  constexpr double kRightRowsMin = 1000, kSizeFactor = 8, kRightCostMin = 50'000, kCostFactor = 50;
+  const bool smaller = node.right->rows >= std::max(kRightRowsMin, node.left->rows * kSizeFactor);
+  const bool cheaper = node.right->cost >= std::max(kRightCostMin, node.left->cost * kCostFactor);
   return state.allows_batches() && !state.probing && node.join != planner::JoinKind::kRight &&
-         node.join != planner::JoinKind::kFull && node.right->rows >= kRightRowsMin &&
-         node.left->rows * kSizeFactor <= node.right->rows;
+         node.join != planner::JoinKind::kFull && (smaller || cheaper);
 }
 
-class HashJoinOp final : public PairJoin {
+class HashJoinOp final : public PairJoin, private PartialGroupSink {
   using Kind = planner::JoinKind;
 
  public:
@@ -84,11 +86,26 @@ class HashJoinOp final : public PairJoin {
     return true;
   }
 
+  // The join asks for more left rows only when it has passed on all pairs of the earlier ones, so
+  // groups that pass it by keep their place among those.
+  void OfferGroupSink(PartialGroupSink* sink) override {
+    if (left_first_ || KeepsUnmatchedRight() || !left_source_->YieldsBatches()) return;
+    sink_ = sink;
+    left_source_->OfferGroupSink(this);
+  }
+
  private:
   struct KeyFilter {
     size_t column = 0;  // of the key
     BuildKeys keys;
   };
+
+  const planner::Aggregate& aggregate_node() const override { return sink_->aggregate_node(); }
+  SqlStatus MergeGroup(ByteView record) override { return sink_->MergeGroup(record); }
+  const JoinTable* TableOf(const planner::HashJoin& join) const override {
+    if (&join != &node_) return sink_->TableOf(join);
+    return reusable_ ? &table_ : nullptr;
+  }
 
   bool KeepsUnmatchedRight() const {
     return node_.join == Kind::kRight || node_.join == Kind::kFull;
@@ -313,6 +330,7 @@ class HashJoinOp final : public PairJoin {
   bool opened_ = false, stops_early_ = false;
   OperatorPtr left_source_;
   OperatorPtr right_source_;
+  PartialGroupSink* sink_ = nullptr;
   BatchedInput left_;
   BatchedInput right_;
   sql::BatchProjection left_keys_, right_keys_;

@@ -5,18 +5,28 @@ namespace borealis::executor {
 IndexKeys::IndexKeys(const catalog::TableCodec& table, const catalog::IndexCodec& index,
                      const std::vector<bool>& needed)
     : table_(table), index_(index) {
-  const auto list = [&needed](const catalog::IndexCodec& of, std::vector<Column>* out) {
+  const auto is_needed = [&needed](size_t slot) {
+    return needed.empty() || (slot < needed.size() && needed[slot]);
+  };
+  const auto list = [&is_needed](const catalog::IndexCodec& of, std::vector<Column>* out) {
     out->reserve(of.column_count());
     for (size_t i = 0; i < of.column_count(); ++i) {
       const auto slot = static_cast<size_t>(of.positions()[i]);
-      const bool wanted = needed.empty() || (slot < needed.size() && needed[slot]);
-      const bool stored = wanted && sql::IsKeyDecodable(of.columns()[i].type);
+      const bool stored = is_needed(slot) && sql::IsKeyDecodable(of.columns()[i].type);
       out->push_back({sql::KeyColumnCodec(&of.columns()[i]), stored ? of.positions()[i] : -1});
     }
   };
   list(index, &columns_);
   if (&index != &table.primary()) list(table.primary(), &primary_columns_);
   while (!primary_columns_.empty() && primary_columns_.back().slot < 0) primary_columns_.pop_back();
+  std::vector<sql::RowColumn> included;
+  std::vector<uint32_t> slots;
+  for (size_t i = 0; i < index.included().size(); ++i) {
+    if (!is_needed(index.included_positions()[i])) continue;
+    included.push_back(index.included()[i]);
+    slots.push_back(index.included_positions()[i]);
+  }
+  if (!included.empty()) included_ = sql::RowDecoder(included, slots);
 }
 
 SqlStatus IndexKeys::Damaged(ByteView key) const {
@@ -50,6 +60,8 @@ SqlStatus IndexKeys::Decode(const txn::RowView& entry, Datum* row) const {
       return Damaged(entry.key);
     }
   }
+  // These come last: a column may be in the key too, which need not keep its exact value.
+  if (included_.wanted() > 0 && !included_.Decode(entry.value, row).ok()) return Damaged(entry.key);
   return {};
 }
 

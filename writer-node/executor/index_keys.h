@@ -37,6 +37,7 @@ class IndexKeys {
   const catalog::IndexCodec& index_;
   std::vector<Column> columns_;
   std::vector<Column> primary_columns_;  // up to the last one that is stored
+  sql::RowDecoder included_;             // of the needed columns in an entry's value
 };
 
 }  // namespace borealis::executor

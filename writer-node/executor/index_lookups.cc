@@ -154,7 +154,7 @@ SqlStatus IndexLookups::ScanRanges(size_t from) {
 }
 
 SqlStatus IndexLookups::TakePage() {
-  reader_.CountRead(page_.rows.size());
+  reader_.CountPage(page_.rows.size());
   const auto left = static_cast<uint32_t>(scanned_);
   if (!is_primary_ && !node_.index_only) {
     for (const txn::RowView& entry : page_.rows) {

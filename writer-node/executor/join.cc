@@ -16,7 +16,7 @@ class NestedLoopOp final : public PairJoin {
       : PairJoin(state, node, node.right.get(), node.right->columns.size()),
         node_(node),
         left_(state, *node.left),
-        right_(state, *node.right) {
+        right_(state, BuildRightSide(state, node, needs_one_pair())) {
     if (needs_one_pair()) right_.source().ExpectRows(1);
   }
 

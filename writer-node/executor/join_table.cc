@@ -51,6 +51,13 @@ void JoinTable::Narrow(const Datum* row, const Datum* key, Datum* out) const {
   for (size_t i = 0; !key_is_hash_ && i < orders_.size(); ++i) out++->Alias(key[i]);
 }
 
+void JoinTable::Widen(size_t id, Datum* whole, Datum* key) const {
+  const Datum* stored = row(id);
+  for (const size_t slot : kept_slots_) whole[slot].Alias(*stored++);
+  if (key_is_hash_) return key->SetInt(IntegerKey(id, 0));
+  for (size_t i = 0; i < orders_.size(); ++i) key[i].Alias(*stored++);
+}
+
 int64_t JoinTable::IntegerKey(size_t id, size_t column) const {
   return key_is_hash_ ? static_cast<int64_t>(UnmixBits(entries_[id].hash))
                       : row(id)[kept_slots_.size() + column].int_value();

@@ -40,6 +40,8 @@ class JoinTable {
   size_t stored_width() const { return width_; }
   // Writes the stored form of a row to `out`, which borrows what the row borrows.
   void Narrow(const Datum* row, const Datum* key, Datum* out) const;
+  // Undoes that for a row of the table that has a hash. Leaves the slots alone that are not kept.
+  void Widen(size_t id, Datum* whole, Datum* key) const;
   // Copies a row in that form. One without a hash is never found.
   void Add(std::optional<uint64_t> hash, const Datum* stored);
   // Counts the memory of the rows that were added since the last call.

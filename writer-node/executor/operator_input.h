@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <utility>
 #include <vector>
 
 #include "writer-node/executor/state.h"
@@ -12,7 +13,8 @@ namespace borealis::executor {
 class OperatorInput {
  public:
   OperatorInput(ExecState* state, const planner::PlanNode& node)
-      : state_(state), source_(Build(state, node)) {}
+      : OperatorInput(state, Build(state, node)) {}
+  OperatorInput(ExecState* state, OperatorPtr source) : state_(state), source_(std::move(source)) {}
 
   Operator& source() const { return *source_; }
   SqlStatus Open();

@@ -117,6 +117,8 @@ OperatorPtr BuildByKind(ExecState* state, const planner::PlanNode& node) {
       return MakeOperator(state, static_cast<const planner::WindowAgg&>(node));
     case NodeKind::kSetOp:
       return MakeOperator(state, static_cast<const planner::SetOp&>(node));
+    case NodeKind::kFallback:
+      return MakeOperator(state, static_cast<const planner::Fallback&>(node));
     case NodeKind::kMaterialize:
       return MakeOperator(state, static_cast<const planner::Materialize&>(node));
     case NodeKind::kHashIndex:

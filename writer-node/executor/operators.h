@@ -46,6 +46,14 @@ OperatorPtr MakeOperator(ExecState* state, const planner::WindowAgg& node);
 OperatorPtr MakeOperator(ExecState* state, const planner::SetOp& node);
 OperatorPtr MakeMergeAppend(ExecState* state, const planner::SetOp& node);
 
+// fallback.cc
+OperatorPtr MakeOperator(ExecState* state, const planner::Fallback& node);
+
+// memoize.cc
+// Builds the right side of a loop. If that reduces many rows to few, its results are kept by the
+// values of its parameters. With `first_only`, no row after the first is asked for.
+OperatorPtr BuildRightSide(ExecState* state, const planner::NestedLoop& loop, bool first_only);
+
 // hash_index.cc
 OperatorPtr MakeOperator(ExecState* state, const planner::HashIndex& node);
 

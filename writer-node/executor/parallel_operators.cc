@@ -15,11 +15,11 @@ namespace {
 bool MayRunWithoutLock(planner::NodeKind kind) {
   using enum planner::NodeKind;
   constexpr planner::NodeKind kAudited[] = {
-      kResult,      kValues,       kTableScan,     kIndexScan,      kPointGet,
-      kFamilyScan,  kFunctionScan, kProjectSet,    kFilter,         kProject,
-      kLimit,       kDistinct,     kSort,          kNestedLoop,     kLookupJoin,
-      kHashJoin,    kHashIndex,    kAggregate,     kWindowAgg,      kSetOp,
-      kMaterialize, kCteScan,      kWorkTableScan, kRecursiveUnion, kMergeJoin};
+      kResult,       kValues,     kTableScan,   kIndexScan, kPointGet,      kFamilyScan,
+      kFunctionScan, kProjectSet, kFilter,      kProject,   kLimit,         kDistinct,
+      kSort,         kNestedLoop, kLookupJoin,  kHashJoin,  kHashIndex,     kAggregate,
+      kWindowAgg,    kSetOp,      kMaterialize, kCteScan,   kWorkTableScan, kRecursiveUnion,
+      kMergeJoin,    kFallback};
   return std::ranges::find(kAudited, kind) != std::end(kAudited);
 }
 

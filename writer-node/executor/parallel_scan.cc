@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <iterator>
 #include <utility>
 
@@ -26,6 +27,8 @@ constexpr uint32_t kPieceRows = 32768;
 constexpr size_t kLargeFragmentBytes = 64u << 10;  // each piece carries it, so they are made larger
 // Column segments are faster than the pool if members return at most this share of the rows.
 constexpr double kReturnedShareMax = 0.6;
+// Joins run on members if their tables have at most this share of the scanned rows.
+constexpr double kSentRowsShareMax = 0.1;
 // A forced scan begins with small pieces, so that small tables are cut too.
 constexpr uint32_t kForcedPieceRows = 16;
 constexpr env::Duration kCancelCheckInterval = std::chrono::milliseconds(10);
@@ -66,11 +69,6 @@ fragment::ColumnUse ColumnUseOf(sql::SessionContext* session,
   return mark == planner::ColumnMark::kWanted ? ColumnUse::kBuild : ColumnUse::kRead;
 }
 
-bool HasBarrier(const sql::Expr& filter) {
-  if (filter.kind != sql::ExprKind::kAnd) return fragment::IsBarrier(filter);
-  return std::ranges::any_of(filter.args, [](const sql::ExprPtr& arg) { return HasBarrier(*arg); });
-}
-
 }  // namespace
 
 struct ParallelScan::Answer {
@@ -86,17 +84,22 @@ struct ParallelScan::Inbox {
   std::vector<Answer> answers;
 };
 
-ParallelScan::ParallelScan(ExecState* state, const planner::PlanNode& node,
+ParallelScan::ParallelScan(const ScanRequest& request, bool forced,
                            storage_client::FragmentClient* client)
-    : state_(state),
-      node_(node),
+    : state_(request.reader.state()),
+      node_(request.node),
+      reader_(request.reader),
       client_(client),
-      inbox_(std::make_shared<Inbox>(env::CurrentFiberLoop())) {}
+      inbox_(std::make_shared<Inbox>(env::CurrentFiberLoop())),
+      made_(request, {forced ? HUGE_VAL : reader_.access().scanned_rows * kSentRowsShareMax,
+                      fragment::kJoinBytesMax}),
+      forced_(forced),
+      ranges_hash_(HashOfRanges(request.ranges)) {}
 
-SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(
-    ExecState* state, const planner::PlanNode& node, const planner::TableAccess& access,
-    const planner::Aggregate* aggregate, const std::vector<KeyRange>& ranges,
-    std::span<const sql::ColumnFilter> filters) {
+SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(const ScanRequest& request) {
+  ExecState* const state = request.reader.state();
+  const planner::TableAccess& access = request.reader.access();
+  const std::vector<KeyRange>& ranges = request.ranges;
   std::unique_ptr<ParallelScan> scan;
   txn::Txn& txn = state->txn();
   sql::SessionContext* const session = state->context.session;
@@ -110,36 +113,14 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(
   };
   if (std::ranges::any_of(ranges, written)) return scan;
 
-  // What fails here is left out of the fragment, and fails again if a row comes to it.
-  const auto evaluate = [state](const sql::Expr& expr) -> std::optional<Datum> {
-    SqlResult<Datum> value = state->Eval(expr);
-    return value.ok() ? std::optional(std::move(*value)) : std::nullopt;
-  };
-  const planner::Consumer consumer = planner::ConsumerOf(state->plan, node);
-  const bool aggregates = aggregate != nullptr && aggregate == consumer.aggregate();
-  bool whole_filter = false;
-  fragment::Fragment made =
-      planner::MakeFragment(access, consumer, aggregates, evaluate, &whole_filter);
-  // A join's filter is on the consumer's result, and must not change which rows that is made of.
-  // Nor may it select among rows whose policy is still to be tested: EXPLAIN counts those.
-  const bool unchecked = !whole_filter && HasBarrier(*access.filter);
-  if (consumer.node == nullptr && !unchecked) planner::AddKeyFilters(access, filters, &made);
-  env::HoldLoopLock();  // a sub-select may have released it
-  made.unicode = session->UnicodeAware();
-  made.column_use = ColumnUseOf(session, *access.table);
+  scan.reset(new ParallelScan(request, forced, client));
+  scan->fragment_.column_use = ColumnUseOf(session, *access.table);
   const Result<Version> version = state->txn().EnsureSnapshot();
   if (!version.ok()) return state->TxnError(version.status());
-
-  scan.reset(new ParallelScan(state, node, client));
   scan->version_ = *version;
-  scan->fragment_ = std::move(made);
-  scan->whole_filter_ = whole_filter;
-  scan->forced_ = forced;
-  scan->ranges_hash_ = HashOfRanges(ranges);
-  const double returned_rows = planner::ReturnedRows(node, access, consumer, scan->fragment_);
-  SQL_ASSIGN_OR_RETURN(const std::vector<MemberId> members,
-                       scan->ChooseMembers(access, ranges, returned_rows));
+  SQL_ASSIGN_OR_RETURN(const std::vector<MemberId> members, scan->ChooseMembers(access, ranges));
   if (members.empty()) return std::unique_ptr<ParallelScan>();
+  SQL_RETURN_IF_ERROR(scan->made_.FillJoins(request));
   for (const MemberId member : members) scan->workers_.push_back({member});
   for (const KeyRange& range : ranges) {
     if (const Status noted = state->txn().NoteRangeRead(range.start, range.end); !noted.ok()) {
@@ -151,12 +132,11 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(
 }
 
 SqlResult<std::vector<MemberId>> ParallelScan::ChooseMembers(const planner::TableAccess& access,
-                                                             const std::vector<KeyRange>& ranges,
-                                                             double returned_rows) {
+                                                             const std::vector<KeyRange>& ranges) {
   if (forced_) return client_->Workers();
   const Pooled pooled = PooledOf(state_->txn(), access.scanned_rows, ranges);
-  const bool beats_pool =
-      returned_rows <= access.scanned_rows * kReturnedShareMax || !fragment_.key_filters.empty();
+  const bool beats_pool = made_.returned_rows <= access.scanned_rows * kReturnedShareMax ||
+                          !fragment_.key_filters.empty();
   if (pooled.most && !beats_pool) return std::vector<MemberId>();
   ColumnUse& use = fragment_.column_use;
   if (use == ColumnUse::kBuildNow) return client_->Workers();
@@ -174,7 +154,7 @@ SqlResult<std::vector<MemberId>> ParallelScan::ChooseMembers(const planner::Tabl
   return local ? std::vector<MemberId>() : client_->Workers();
 }
 
-SqlResult<bool> ParallelScan::Next(Part* part) {
+SqlResult<bool> ParallelScan::Next(ScanPart* part) {
   env::HoldLoopLock();
   for (;;) {
     env::HoldLoopLock();  // other fibers fill the inbox
@@ -295,26 +275,25 @@ Status ParallelScan::Store(Pieces::iterator piece, Bytes payload) {
   return Status::Ok();
 }
 
-SqlStatus ParallelScan::TakeFirst(Part* part) {
+SqlStatus ParallelScan::TakeFirst(ScanPart* part) {
   Piece piece = std::move(pieces_.front());
   pieces_.pop_front();
-  part->is_local = piece.stage == Stage::kLocal;
+  const bool local = piece.stage == Stage::kLocal;
+  part->kind = local ? ScanPart::Kind::kRange : made_.result;
   part->range = std::move(piece.range);
-  part->records.Clear();
-  all_remote_ = all_remote_ && !part->is_local;
+  all_remote_ = all_remote_ && !local;
   if (planner::Profile* profile = state_->context.profile) {
     planner::NodeProfile& counts = profile->nodes[&node_];
-    ++(part->is_local ? counts.local_pieces : counts.member_pieces);
+    ++(local ? counts.local_pieces : counts.member_pieces);
     counts.member_rows += piece.counts.rows;
     counts.column_rows += piece.counts.column_rows;
     counts.skipped_segments += piece.counts.skipped_segments;
   }
-  if (part->is_local) return {};
+  if (local) return {};
   buffered_bytes_ -= piece.reply->size();
-  part->records.pins.push_back(piece.reply);
-  ByteReader in(piece.records);
-  while (in.left() > 0) part->records.rows.push_back({{}, in.Take(in.Varint())});
-  return in.ok() ? SqlStatus() : SqlStatus("XX001", "a member has sent malformed rows");
+  SQL_RETURN_IF_ERROR(part->SetRecords(piece.records, piece.reply));
+  if (!fragment_.aggregates) reader_.CountRead(part->records.rows.size());
+  return {};
 }
 
 }  // namespace borealis::executor

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/executor/helped_scan.h"
+#include "writer-node/executor/parallel_scan.h"
+
 namespace borealis::executor {
 
 RangeScan::RangeScan(const planner::PlanNode& node, const RowReader* reader,
@@ -33,29 +36,30 @@ void RangeScan::Start(std::vector<KeyRange> ranges, bool backward) {
   walker_.Start(std::move(ranges), backward);
 }
 
-SqlResult<bool> RangeScan::Advance() {
+SqlResult<bool> RangeScan::Advance(bool many) {
   selector_.set_input_has_passed(false);
   if (!undecided_.empty()) {
     std::vector<KeyRange> ranges = std::exchange(undecided_, {});
-    const bool partial = sink_ != nullptr && reader_->access().partial_aggregation;
-    SQL_ASSIGN_OR_RETURN(parallel_,
-                         ParallelScan::Start(state_, node_, reader_->access(),
-                                             partial ? &sink_->aggregate_node() : nullptr, ranges,
-                                             selector_.filters().Current()));
+    const std::vector<sql::ColumnFilter> filters = selector_.filters().Current();
+    const ScanRequest request{node_, *reader_, ranges, sink_, filters};
+    SQL_ASSIGN_OR_RETURN(parallel_, ParallelScan::Start(request));
+    if (parallel_ == nullptr && many) {
+      SQL_ASSIGN_OR_RETURN(parallel_, StartHelpedScan(request));
+    }
     if (parallel_ == nullptr) {
       walker_.Start(std::move(ranges), false);
       return true;
     }
   }
-  for (ParallelScan::Part part; parallel_ != nullptr;) {
+  for (ScanPart part; parallel_ != nullptr;) {
     SQL_ASSIGN_OR_RETURN(const bool more, parallel_->Next(&part));
     if (!more) {
       parallel_ = nullptr;
-    } else if (part.is_local) {
+    } else if (part.kind == ScanPart::Kind::kRange) {
       walker_.Start(std::move(part.range.start), std::move(part.range.end), false);
       return true;
-    } else if (!parallel_->aggregates()) {
-      selector_.set_input_has_passed(parallel_->filters_wholly());
+    } else if (part.kind != ScanPart::Kind::kGroups) {
+      selector_.set_input_has_passed(part.kind == ScanPart::Kind::kPassedRows);
       walker_.StartWithRows(std::move(part.records));
       return true;
     } else {
@@ -78,7 +82,7 @@ SqlResult<bool> RangeScan::Next(Row* row) {
   for (;;) {
     SQL_ASSIGN_OR_RETURN(const bool found, walker_.NextInto(values.data(), tests));
     if (!found) {
-      SQL_ASSIGN_OR_RETURN(const bool more, Advance());
+      SQL_ASSIGN_OR_RETURN(const bool more, Advance(false));
       if (!more) return false;
       continue;
     }
@@ -97,7 +101,7 @@ SqlResult<sql::RowBatch> RangeScan::NextBatch() {
   for (;;) {
     SQL_ASSIGN_OR_RETURN(const std::span<const txn::RowView> stored, walker_.Peek());
     if (stored.empty()) {
-      SQL_ASSIGN_OR_RETURN(const bool more, Advance());
+      SQL_ASSIGN_OR_RETURN(const bool more, Advance(true));
       if (!more) return sql::RowBatch();
       continue;
     }

@@ -6,19 +6,10 @@
 #include <vector>
 
 #include "common/sql/batch/batch_eval.h"
-#include "writer-node/executor/parallel_scan.h"
 #include "writer-node/executor/row_selector.h"
+#include "writer-node/executor/scan_fragment.h"
 
 namespace borealis::executor {
-
-// Takes the groups that members have aggregated, in the place of their rows.
-class PartialGroupSink {
- public:
-  virtual ~PartialGroupSink() = default;
-  virtual const planner::Aggregate& aggregate_node() const = 0;
-  // `record` is a group as in fragment::Reply. All earlier rows of the scan have been returned.
-  virtual SqlStatus MergeGroup(ByteView record) = 0;
-};
 
 class RangeScan {
  public:
@@ -39,8 +30,9 @@ class RangeScan {
   SqlResult<sql::RowBatch> NextBatch();
 
  private:
-  // Gives the walker the next part of the ranges. Returns false at the end.
-  SqlResult<bool> Advance();
+  // Gives the walker the next part of the ranges. Returns false at the end. `many` says that the
+  // parent reads batches.
+  SqlResult<bool> Advance(bool many);
 
   const planner::PlanNode& node_;
   const RowReader* const reader_;
@@ -51,7 +43,7 @@ class RangeScan {
   PartialGroupSink* sink_ = nullptr;
   std::vector<KeyRange>
       undecided_;  // until the first row is asked for, of a scan that may be parallel
-  std::unique_ptr<ParallelScan> parallel_;
+  std::unique_ptr<PartSource> parallel_;
 };
 
 }  // namespace borealis::executor

@@ -16,6 +16,8 @@ constexpr uint32_t kPageRowsMax = 4096;
 constexpr uint32_t kBytesForRow = 2048;
 constexpr size_t kSparseShare = 8;  // fewer than one row in so many is wanted
 constexpr uint32_t kFirstBatchPageRows = 1024;
+// In the planner's units, for a plan that takes one row at a time.
+constexpr double kReadCallCost = 30, kPagedRowCost = 3, kFetchedKeyCost = 20;
 
 }  // namespace
 
@@ -26,6 +28,18 @@ RowReader::RowReader(ExecState* state, const planner::TableAccess& access,
   if (node != nullptr && state->context.profile != nullptr) {
     rows_read_ = &state->context.profile->nodes[node].rows_read;
   }
+}
+
+void RowReader::CountPage(size_t rows) const {
+  CountRead(rows);
+  state_->read_cost +=
+      (kReadCallCost + kPagedRowCost * static_cast<double>(rows)) * access_.read_factor;
+}
+
+void RowReader::CountFetch(size_t keys) const {
+  CountRead(keys);
+  state_->read_cost +=
+      (kReadCallCost + kFetchedKeyCost * static_cast<double>(keys)) * access_.read_factor;
 }
 
 SqlStatus RowReader::Decode(ByteView bytes, Row* row) const {
@@ -39,7 +53,7 @@ SqlResult<std::vector<std::optional<Bytes>>> RowReader::Fetch(
   if (row_keys.empty()) return std::vector<std::optional<Bytes>>();
   auto rows = state_->txn().MultiGet(row_keys);
   if (!rows.ok()) return state_->TxnError(rows.status());
-  CountRead(rows->size());
+  CountFetch(rows->size());
   if (state_->before_images != nullptr) state_->before_images->Restore(row_keys, &*rows);
   return std::move(*rows);
 }
@@ -49,7 +63,7 @@ SqlResult<std::vector<std::optional<Bytes>>> RowReader::FetchSome(std::span<cons
   if (row_keys.empty()) return std::vector<std::optional<Bytes>>();
   auto rows = state_->txn().GetSome(row_keys, record);
   if (!rows.ok()) return state_->TxnError(rows.status());
-  CountRead(rows->size());
+  CountFetch(rows->size());
   if (state_->before_images != nullptr) state_->before_images->Restore(row_keys, &*rows);
   return std::move(*rows);
 }
@@ -125,7 +139,6 @@ void RangeWalker::StartWithRows(txn::BorrowedPage rows) {
   ranges_.clear();
   Begin(false);
   page_ = std::move(rows);
-  reader_->CountRead(page_.rows.size());
   records_ = false;
 }
 
@@ -194,7 +207,7 @@ SqlStatus RangeWalker::Look() {
   more_ = page_.more;
   if (more_) (spec_.reverse ? spec_.end : spec_.start) = page_.resume;
   const size_t met = page_.rows.size();
-  reader_->CountRead(met);
+  reader_->CountPage(met);
   if (skips_) return SkipUnwanted();
   if (several) {
     std::erase_if(page_.rows, [this](const txn::RowView& row) { return !InRanges(row.key); });
@@ -319,6 +332,16 @@ SqlStatus RangeWalker::Consume(size_t count) {
   }
   position_ += count;
   return {};
+}
+
+SqlResult<bool> RangeWalker::TakePage(txn::BorrowedPage* page) {
+  SQL_ASSIGN_OR_RETURN(const std::span<const txn::RowView> rows, Peek());
+  if (rows.empty()) return false;
+  SQL_RETURN_IF_ERROR(Consume(rows.size()));
+  *page = std::exchange(page_, {});
+  page_.rows.reserve(more_ ? page_rows_ : 0);
+  position_ = 0;
+  return true;
 }
 
 SqlStatus RangeWalker::SkipGroup(size_t back) {

@@ -23,6 +23,9 @@ class RowReader {
     if (rows_read_ != nullptr) *rows_read_ += rows;
   }
 
+  // Does the same for a page of a range, and adds to the statement's read cost.
+  void CountPage(size_t rows) const;
+
   // *row becomes the table's row.
   SqlStatus Decode(ByteView bytes, Row* row) const;
   // Rows by their keys, in the order of the keys; none where there is no row.
@@ -42,6 +45,8 @@ class RowReader {
   ExecState* state() const { return state_; }
 
  private:
+  void CountFetch(size_t keys) const;
+
   ExecState* const state_;
   const planner::TableAccess& access_;
   const catalog::TableCodec& codec_;
@@ -82,6 +87,8 @@ class RangeWalker {
   SqlResult<std::span<const txn::RowView>> Peek();
   // Hands out so many of those, at least one.
   SqlStatus Consume(size_t count);
+  // Hands out the whole next page instead. Returns false at the end.
+  SqlResult<bool> TakePage(txn::BorrowedPage* page);
   // With distinct columns, moves past the rows that agree in those with one that was handed out:
   // the last one, or one that is `back` rows before it.
   SqlStatus SkipDuplicates(size_t back = 0) { return distinct_ ? SkipGroup(back) : SqlStatus(); }

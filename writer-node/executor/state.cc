@@ -81,6 +81,7 @@ SqlStatus ExecState::CheckCancel() {
 SqlStatus ExecState::CheckCancelNow() {
   // A short statement never gets here, so it is not failed for the memory that others use.
   constexpr uint32_t kChecksPerMemoryCheck = 32;
+  if (read_cost > read_cost_max) return {kOverBudget, "the plan has used up its budget"};
   if (parallel) env::ReleaseLoopLock();
   GiveWay();
   if (++slow_checks_ % kChecksPerMemoryCheck == 0) SQL_RETURN_IF_ERROR(CheckWriterMemory());
@@ -138,7 +139,13 @@ SqlStatus ExecState::RunSubplan(const sql::Expr& subplan, sql::EvalContext& eval
   }
   const catalog::Present* const present =
       plan.subplans[subplan.slot].of_policy ? context.snapshot->present() : nullptr;
-  if (present == nullptr) return state->Run(subplan, eval_context, row, out);
+  const auto run = [&] {
+    SqlStatus status = state->Run(subplan, eval_context, row, out);
+    // The statement goes on after this error alone, and must not find a half-built result.
+    if (!status.ok() && status.sqlstate() == kOverBudget) state = nullptr;
+    return status;
+  };
+  if (present == nullptr) return run();
 
   // The binder has made sure that the tables are stored today as the plan says.
   if (present_txn_ == nullptr) {
@@ -149,7 +156,7 @@ SqlStatus ExecState::RunSubplan(const sql::Expr& subplan, sql::EvalContext& eval
     present_txn_->BeginStatement();
   }
   txn::Txn* const past_txn = std::exchange(context.txn, present_txn_.get());
-  SqlStatus status = state->Run(subplan, eval_context, row, out);
+  SqlStatus status = run();
   context.txn = past_txn;
   return status;
 }

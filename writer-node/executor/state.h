@@ -1,6 +1,7 @@
 // What all operators of one execution share, and what an operator is. Internal to the executor.
 #pragma once
 
+#include <limits>
 #include <map>
 #include <memory>
 #include <unordered_map>
@@ -45,7 +46,7 @@ class Operator {
   virtual bool YieldsBatches() const { return false; }
   // Returns an empty batch at the end.
   virtual SqlResult<sql::RowBatch> NextBatch() { return sql::InternalError("no batches here"); }
-  // Lets a parallel scan pass groups to its parent instead of their rows (range_scan.h).
+  // Lets a parallel scan pass groups to its parent instead of their rows (scan_fragment.h).
   virtual void OfferGroupSink(PartialGroupSink* /*sink*/) {}
   // Says before Open() that the parent will probably stop after so many rows, so that reading far
   // ahead is a waste. It may still ask for more.
@@ -55,6 +56,9 @@ class Operator {
   virtual bool OfferFilter(const PushedFilter& /*filter*/) { return false; }
 };
 using OperatorPtr = std::unique_ptr<Operator>;
+
+// The SQLSTATE that ends the first plan of a Fallback. No client sees it.
+inline constexpr char kOverBudget[] = "57B01";
 
 class Spool;
 class StatementChanges;
@@ -85,6 +89,10 @@ class ExecState : public sql::SubplanRunner {
   txn::RestartScope* restart_scope = nullptr;  // null for what cannot run again
   // The running operator may compute without the loop lock (parallel_operators.h).
   bool parallel = false;
+  // What reads of tables have cost so far, in the planner's units. Beyond the limit, CheckCancel()
+  // fails, which ends the first plan of a Fallback.
+  double read_cost = 0;
+  double read_cost_max = std::numeric_limits<double>::infinity();
   // The point get whose keys were locked before it is opened: they are in the access list already.
   const planner::PlanNode* locked_target = nullptr;
   // The changes of rows that this turn has collected. Shared, so that the type may be incomplete.
@@ -117,6 +125,7 @@ class ExecState : public sql::SubplanRunner {
   bool ShouldSpill(size_t held, size_t allowance) const {
     return context.space.workspace->ShouldSpill(held, allowance);
   }
+  size_t memory_used() const { return memory_used_; }
   size_t free_memory() const {
     return context.memory_max - std::min(context.memory_max, memory_used_);
   }

@@ -82,7 +82,7 @@ SqlStatus ExecState::SubplanState::Run(const sql::Expr& expr, sql::EvalContext& 
 SqlStatus ExecState::SubplanState::RunCorrelated(const sql::Expr& expr, const Datum* row,
                                                  Datum* out) {
   SQL_RETURN_IF_ERROR(state_->Bind(subplan_.bindings, row));
-  if (root_ != nullptr && !cache_) cache_.emplace(state_, subplan_);
+  if (root_ != nullptr && !cache_) cache_.emplace(state_, subplan_.bindings);
   if (const Datum* known = cache_ ? cache_->Find() : nullptr) {
     *out = *known;
     return {};

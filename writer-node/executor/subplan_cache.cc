@@ -5,8 +5,8 @@
 
 namespace borealis::executor {
 
-SubplanCache::SubplanCache(ExecState* state, const planner::Subplan& subplan)
-    : state_(state), subplan_(subplan), memory_(state) {
+SubplanCache::SubplanCache(ExecState* state, const std::vector<planner::ParamBinding>& bindings)
+    : state_(state), bindings_(bindings), memory_(state) {
   if (state->context.session == nullptr) return;
   const auto enabled = state->context.session->GetSetting("enable_memoize", true);
   stopped_ = enabled.ok() && *enabled == "off";
@@ -17,7 +17,7 @@ const Datum* SubplanCache::Find() {
   key_.clear();
   // Without volatile calls, routines and changes, equal parameters give equal results.
   if (stopped_ || !state_->allows_batches() || !state_->plan.read_only) return nullptr;
-  for (const planner::ParamBinding& binding : subplan_.bindings) {
+  for (const planner::ParamBinding& binding : bindings_) {
     const Datum& value = state_->params[static_cast<size_t>(binding.number - 1)];
     // The encoding of a record lacks its type, and an array may hold records.
     if (value.kind() >= sql::DatumKind::kArray || value.memory_bytes() > kValueBytesMax) {

@@ -13,7 +13,7 @@ namespace borealis::executor {
 class SubplanCache {
  public:
   // Borrows both.
-  SubplanCache(ExecState* state, const planner::Subplan& subplan);
+  SubplanCache(ExecState* state, const std::vector<planner::ParamBinding>& bindings);
 
   // Returns the result for the parameters as they are bound now, or null.
   const Datum* Find();
@@ -22,7 +22,7 @@ class SubplanCache {
 
  private:
   ExecState* const state_;
-  const planner::Subplan& subplan_;
+  const std::vector<planner::ParamBinding>& bindings_;
   std::unordered_map<Bytes, Datum> results_;
   MemoryAccount memory_;
   Bytes key_;  // empty if the result is not to be kept

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <map>
 
+#include "writer-node/planner/fixed_groups.h"
 #include "writer-node/planner/key_condition.h"
 #include "writer-node/planner/selectivity.h"
 
@@ -53,7 +54,8 @@ class ValueTracer {
     }
     if (expr.type.oid == sql::oid::kBool) out.distinct = 2;
     if (out.table != nullptr) {
-      out.distinct = std::min(out.distinct, planner_.RowCount(*out.table->table));
+      out.distinct = DistinctValues(planner_, *out.table, expr)
+                         .value_or(std::min(out.distinct, planner_.RowCount(*out.table->table)));
     }
     return out;
   }
@@ -204,7 +206,11 @@ double GroupCount(Planner& planner, const binder::Query& query, double rows) {
   const std::vector<const binder::From*> items = ItemsOf(query);
   std::vector<const sql::Expr*> keys;
   for (const binder::GroupKey& key : query.group_by) {
-    if (!key.dependent) keys.push_back(key.expr.get());
+    const auto fixes = [&key](const sql::Expr* equality) {
+      return sql::Equal(WithoutRelabel(*equality->args[0]), *key.expr);
+    };
+    if (!key.dependent && std::ranges::none_of(FixedKeysOf(planner, query), fixes))
+      keys.push_back(key.expr.get());
   }
   const double groups = GroupCount(planner, items, keys, rows);
   // The smaller sets of a ROLLUP or CUBE add less than the full one has.

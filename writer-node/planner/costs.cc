@@ -20,7 +20,8 @@ constexpr double kOperatorCost = 0.15, kRoutineCost = 50, kHashedSubplanCost = 2
 constexpr double kSubplanCostMax = 2000;
 constexpr double kComparisonCost = 0.5;
 // The rows that pass a filter are seldom spread evenly, so a LIMIT is reached later than they say.
-// There may even be none, and the smaller the expected share, the more that would cost.
+// There may even be none, and the smaller the expected share, the more that would cost a plan that
+// has no fallback.
 constexpr double kLimitMargin = 2, kLimitExponent = 0.8;
 
 double BytesPerRow(const catalog::TableDescriptor& table) {
@@ -48,6 +49,10 @@ ReadCosts ReadCostsOf(Planner& planner, const catalog::TableDescriptor& table) {
   costs.analyzed = IsAnalyzed(planner, table);
   costs.growth = std::max(1.0, (costs.analyzed ? kScannedRowsMin : kUnanalyzedScannedRows) / rows);
   return costs;
+}
+
+double ReadFactorOf(Planner& planner, const catalog::TableDescriptor& table) {
+  return ReadCostsOf(planner, table).fetch / kPoolCosts.fetch;
 }
 
 double ConditionCost(Planner& planner, const sql::Expr& condition) {
@@ -79,8 +84,8 @@ double LargeHashCost(double entries) {
 }
 
 double WantedShare(const SortRequest& request, double rows) {
-  const double share = request.wanted_rows * kLimitMargin / std::min(rows, request.groups);
-  return share >= 1 ? 1 : std::pow(share, kLimitExponent);
+  const double share = request.wanted_rows / std::min(rows, request.groups);
+  return std::min(1.0, request.guarded ? share : std::pow(share * kLimitMargin, kLimitExponent));
 }
 
 double CostFor(const Planner& planner, const Estimate& input, const SortRequest* request) {
@@ -99,7 +104,8 @@ double CostFor(const Planner& planner, const Estimate& input, const SortRequest*
   const double kept = request->groups < kAllRows ? kAllRows : request->wanted_rows;
   if (input.sorted > 0 && input.run_share < 1 && enable.incremental_sort) {
     const double sorting = SortCost(std::max(1.0, input.rows * input.run_share)) / input.run_share;
-    return input.startup + (running + sorting) * std::min(1.0, share + 2 * input.run_share);
+    const double last_run = input.run_share * (request->guarded ? 1 : kLimitMargin);
+    return input.startup + (running + sorting) * std::min(1.0, share + last_run);
   }
   return input.cost + SortCost(input.rows, kept) + PenaltyUnless(enable.sort);
 }

@@ -47,6 +47,9 @@ struct ReadCosts {
 };
 ReadCosts ReadCostsOf(Planner& planner, const catalog::TableDescriptor& table);
 
+// Returns TableAccess::read_factor.
+double ReadFactorOf(Planner& planner, const catalog::TableDescriptor& table);
+
 // Returns the cost of testing a condition for one row.
 double ConditionCost(Planner& planner, const sql::Expr& condition);
 // Returns the cost of sorting rows of which the first `kept` are needed.

@@ -388,6 +388,8 @@ class Describer {
         return DescribeSetOp(As<SetOp>());
       case NodeKind::kFamilyScan:
         return DescribeFamilyScan(As<FamilyScan>());
+      case NodeKind::kFallback:
+        return Type("Fallback");
       case NodeKind::kMaterialize:
         return Type("Materialize");
       case NodeKind::kLockRows:

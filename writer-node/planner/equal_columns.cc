@@ -60,6 +60,23 @@ ExprPtr MakeEquality(const sql::Expr& column, const sql::Expr& other) {
   return std::move(*built);
 }
 
+ExprPtr WithColumnReplaced(const sql::Expr& condition, const sql::Expr& column,
+                           const sql::Expr& other) {
+  const size_t side = condition.args[0].get() == &column ? 0 : 1;
+  ExprPtr made = sql::Clone(condition);
+  made->args[side] = sql::Clone(other);
+  if (!sql::SameOrder(other.type.collation.get(), column.type.collation.get())) {
+    made->args[side]->type.collation = column.type.collation;
+  }
+  // Integers have an operator for each pair of widths. The other families have only one.
+  std::vector<sql::TypeOid> types = condition.function->args;
+  types[side] = sql::BaseType(other.type).oid;
+  for (const sql::Function* function : sql::OperatorsNamed(condition.function->op)) {
+    if (function->args == types && function->schema.empty()) made->function = function;
+  }
+  return made;
+}
+
 bool EqualColumns::IsLocalColumn(const sql::Expr& expr) const {
   return local_.contains(ColumnIdOf(expr));
 }
@@ -109,6 +126,27 @@ bool EqualColumns::Add(const sql::Expr& condition) {
   to.given_value.merge(from.given_value);
   if (from.value != nullptr) AddValue(from.value, &to);
   return true;
+}
+
+const sql::Expr* EqualColumns::BoundedColumn(const sql::Expr& condition) const {
+  constexpr size_t kListValuesMax = 100;
+  const sql::Function* const function = condition.function;
+  if (function == nullptr || !function->schema.empty() || condition.negated || condition.all ||
+      condition.args.size() < 2 || condition.args.size() > kListValuesMax) {
+    return nullptr;
+  }
+  const std::string_view op = function->op;
+  const bool list =
+      condition.kind == sql::ExprKind::kInList || condition.kind == sql::ExprKind::kAnyAll;
+  const bool range = condition.kind == sql::ExprKind::kCall &&
+                     (op == "<" || op == "<=" || op == ">" || op == ">=");
+  if (!range && !(list && op == "=")) return nullptr;
+  const sql::Expr* column =
+      condition.args[range && !IsLocalColumn(*condition.args[0]) ? 1 : 0].get();
+  const auto fits = [&](const ExprPtr& arg) {
+    return arg.get() == column ? IsLocalColumn(*arg) : IsValue(*arg);
+  };
+  return std::ranges::all_of(condition.args, fits) ? column : nullptr;
 }
 
 const EqualClass* EqualColumns::ClassOf(int id) const {

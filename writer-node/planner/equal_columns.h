@@ -17,6 +17,9 @@ struct EqualClass {
   std::vector<const sql::Expr*> columns;  // as the conditions have them
   const sql::Expr* value = nullptr;       // reads none of the local columns; may be null
   std::set<int> given_value;              // the columns that a condition equates with a value
+  // The columns that all have the same bounds, and the share of the values within those.
+  std::set<int> bounded;
+  double bounded_share = 1;
 };
 
 // Borrows the conditions.
@@ -33,6 +36,9 @@ class EqualColumns {
   std::vector<EqualClass> Classes() const;
   // Returns the pairs of values that one class was given. No row passes unless they are equal.
   const auto& value_pairs() const { return value_pairs_; }
+  // Returns the column that the condition compares with values, by <, <=, >, >= or IN, in a way
+  // that holds for any column equal to it; else null.
+  const sql::Expr* BoundedColumn(const sql::Expr& condition) const;
 
  private:
   void AddValue(const sql::Expr* value, EqualClass* to);
@@ -52,5 +58,8 @@ int ColumnIdOf(const sql::Expr& expr);
 bool IsPlainEquality(const sql::Expr& condition);
 // Returns `column = other`, for a column of a class and its value or another of its columns.
 ExprPtr MakeEquality(const sql::Expr& column, const sql::Expr& other);
+// Returns a condition of EqualColumns::BoundedColumn() with `other` in the place of that column.
+ExprPtr WithColumnReplaced(const sql::Expr& condition, const sql::Expr& column,
+                           const sql::Expr& other);
 
 }  // namespace borealis::planner

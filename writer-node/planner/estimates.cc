@@ -6,7 +6,9 @@
 #include "writer-node/pg_catalog/reader.h"
 #include "writer-node/planner/access_choice.h"
 #include "writer-node/planner/column_estimates.h"
+#include "writer-node/planner/fallback.h"
 #include "writer-node/planner/family.h"
+#include "writer-node/planner/fixed_groups.h"
 #include "writer-node/planner/join_order.h"
 #include "writer-node/planner/requests.h"
 #include "writer-node/planner/selectivity.h"
@@ -156,12 +158,14 @@ Estimate AfterSort(const Planner& planner, Estimate input, const SortRequest& so
 
 Estimate EstimateQuery(Planner& planner, const binder::Query& query, const SortRequest* sort) {
   const auto known = planner.estimates_.find(&query);
-  if (sort == nullptr && known != planner.estimates_.end()) {
+  const bool cached = sort == nullptr && FixedKeysOf(planner, query).empty();
+  if (cached && known != planner.estimates_.end()) {
     return {known->second[0], known->second[1], known->second[2]};
   }
   const NestingGuard nesting(&planner.depth_);
   Simplify(planner.statement_, const_cast<binder::Query*>(&query));
-  const SortRequest outputs = OutputRequest(query, sort);
+  SortRequest outputs = OutputRequest(query, sort);
+  outputs.guarded |= MayGuardLimit(planner, query, outputs);
   const auto values = static_cast<double>(query.values.size());
   Estimate out = query.op != parser::SetOp::kNone ? EstimateSetOp(planner, query, outputs)
                  : values > 0                     ? Estimate{values, values}
@@ -177,8 +181,12 @@ Estimate EstimateQuery(Planner& planner, const binder::Query& query, const SortR
     out.cost = out.startup + (out.cost - out.startup) * rows / out.rows;
     out.rows = rows;
   }
-  if (sort == nullptr) planner.estimates_[&query] = {out.rows, out.cost, out.startup};
+  if (cached) planner.estimates_[&query] = {out.rows, out.cost, out.startup};
   return out;
+}
+
+Estimate EstimateUnordered(Planner& planner, const binder::Query& query) {
+  return (query.op != parser::SetOp::kNone ? EstimateSetOp : EstimateSelect)(planner, query, {});
 }
 
 Estimate EstimateProduct(Planner& planner, const Product& product, const SortRequest* sort) {
@@ -202,10 +210,18 @@ Estimate EstimateLeaf(Planner& planner, const JoinLeaf& leaf, const SortRequest*
   planner.CheckCancel();
   if (leaf.table() != nullptr) return EstimateTable(planner, *leaf.table(), leaf.own, sort);
   if (leaf.kind != JoinKind::kInner) return EstimateProduct(planner, leaf.With({}), sort);
-  Estimate out = EstimateSource(planner, *leaf.items[0], sort);
-  for (const Conjunct* conjunct : leaf.own) {
+  return EstimateItem(planner, *leaf.items[0], leaf.own, sort);
+}
+
+Estimate EstimateItem(Planner& planner, const binder::From& from,
+                      const std::vector<Conjunct*>& conjuncts, const SortRequest* sort) {
+  if (from.kind == binder::FromKind::kTable) return EstimateTable(planner, from, conjuncts, sort);
+  const FixedGroups fixed(planner, from, conjuncts);
+  const binder::From* const item = &from;
+  Estimate out = EstimateSource(planner, from, sort);
+  for (const Conjunct* conjunct : fixed.rest()) {
     out.cost += out.rows * ConditionCost(planner, *conjunct->expr);
-    out.rows = std::max(1.0, out.rows * ConditionShare(planner, leaf.items, *conjunct->expr));
+    out.rows = std::max(1.0, out.rows * ConditionShare(planner, {&item, 1}, *conjunct->expr));
   }
   return out;
 }

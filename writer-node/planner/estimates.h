@@ -13,9 +13,13 @@ namespace borealis::planner {
 // The ids of `sort` are positions of outputs.
 Estimate EstimateQuery(Planner& planner, const binder::Query& query,
                        const SortRequest* sort = nullptr);
+// Leaves out ORDER BY and LIMIT. Requires a simplified query that is not VALUES.
+Estimate EstimateUnordered(Planner& planner, const binder::Query& query);
 Estimate EstimateProduct(Planner& planner, const Product& product, const SortRequest* sort);
 // Estimates a leaf under its own conditions.
 Estimate EstimateLeaf(Planner& planner, const JoinLeaf& leaf, const SortRequest* sort);
+Estimate EstimateItem(Planner& planner, const binder::From& from,
+                      const std::vector<Conjunct*>& conjuncts, const SortRequest* sort = nullptr);
 Estimate EstimateTable(Planner& planner, const binder::From& from,
                        const std::vector<Conjunct*>& conjuncts, const SortRequest* sort = nullptr);
 

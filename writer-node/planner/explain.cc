@@ -166,6 +166,7 @@ class Explainer {
         MakeFragment(scan, ConsumerOf(plan_, node), scan.partial_aggregation, {});
     NodeProperty steps{"On Members", {}, true};
     if (sent.filter != nullptr) steps.values.emplace_back("filter");
+    if (!sent.joins.empty()) steps.values.emplace_back("join");
     steps.values.emplace_back(sent.aggregates ? "partial aggregation" : "projection");
     if (sent.reduction == fragment::Reduction::kTop) steps.values.emplace_back("top-N");
     if (sent.reduction == fragment::Reduction::kDistinct) steps.values.emplace_back("distinct");
@@ -195,6 +196,7 @@ class Explainer {
                        node.kind == NodeKind::kPointGet || node.kind == NodeKind::kLookupJoin;
     if (reads && rows_read) counts.emplace_back("Rows Read", measured.rows_read);
     if (measured.hashed_loops > 0) counts.emplace_back("Hashed Loops", measured.hashed_loops);
+    if (measured.helper_pieces > 0) counts.emplace_back("Helper Pieces", measured.helper_pieces);
     return counts;
   }
 

@@ -20,6 +20,7 @@ struct NodeProfile {
   uint64_t hashed_loops = 0;   // of a lookup join: those in which it switched to a hash table
   uint64_t member_pieces = 0;  // of a parallel scan
   uint64_t local_pieces = 0;
+  uint64_t helper_pieces = 0;     // of a scan, that other threads of the writer have done
   uint64_t member_rows = 0;       // that members have read for it
   uint64_t column_rows = 0;       // those of them that were in column segments
   uint64_t skipped_segments = 0;  // that members did not have to read

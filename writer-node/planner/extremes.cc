@@ -7,6 +7,7 @@
 
 #include "common/sql/collation.h"
 #include "writer-node/planner/estimates.h"
+#include "writer-node/planner/fallback.h"
 #include "writer-node/planner/requests.h"
 
 namespace borealis::planner {
@@ -33,6 +34,7 @@ std::optional<Extreme> ExtremeOf(Planner& planner, const binder::AggregateSpec& 
   const bool max = call.aggregate->sort_operator == ">";
   Extreme extreme{{{{OrderIdOf(planner, *argument), max, max}}, 1}, input};
   if (extreme.request.columns[0].id == -1) return std::nullopt;
+  extreme.request.guarded = MayFallBack(planner);
   ExprPtr& present = planner.made_exprs_.emplace_back(
       sql::MakeUnary(sql::ExprKind::kIsNull, sql::Clone(*argument), {sql::oid::kBool, -1}));
   present->negated = true;
@@ -56,16 +58,7 @@ bool MayRunAgain(const Planner& planner, const Product& input) {
          std::ranges::all_of(input.conditions, condition_repeats);
 }
 
-// Yields the columns that the aggregates read, of the first row if the order is the wanted one.
-Rel PlanFirstRow(Planner& planner, const Extreme& extreme,
-                 const std::map<int, sql::Type>& columns) {
-  Rel rel = PlanProduct(planner, extreme.product, &extreme.request);
-  if (Planner::Satisfies(rel, extreme.request)) {
-    auto limit = std::make_unique<Limit>();
-    limit->limit = sql::MakeConst({sql::oid::kInt8, -1}, sql::Datum::Int(1));
-    Stack(std::move(limit), &rel);
-    LimitEstimate(1, rel.node.get());
-  }
+Rel KeepColumns(Planner& planner, Rel rel, const std::map<int, sql::Type>& columns) {
   auto project = std::make_unique<Project>();
   Rel out;
   for (const auto& [id, type] : columns) {
@@ -80,6 +73,19 @@ Rel PlanFirstRow(Planner& planner, const Extreme& extreme,
   Stack(std::move(project), &rel);
   out.node = std::move(rel.node);
   return out;
+}
+
+// Yields the columns that the aggregates read, of the first row if the order is the wanted one.
+Rel PlanFirstRow(Planner& planner, const Extreme& extreme,
+                 const std::map<int, sql::Type>& columns) {
+  Rel rel = PlanProduct(planner, extreme.product, &extreme.request);
+  if (Planner::Satisfies(rel, extreme.request)) {
+    auto limit = std::make_unique<Limit>();
+    limit->limit = sql::MakeConst({sql::oid::kInt8, -1}, sql::Datum::Int(1));
+    Stack(std::move(limit), &rel);
+    LimitEstimate(1, rel.node.get());
+  }
+  return KeepColumns(planner, std::move(rel), columns);
 }
 
 }  // namespace
@@ -110,6 +116,14 @@ std::optional<Rel> PlanExtremes(Planner& planner, const binder::Query& query,
   Rel rel = PlanFirstRow(planner, extremes[0], columns);
   for (size_t i = 1; i < extremes.size(); ++i) {
     rel.node = MakeAppend(std::move(rel.node), PlanFirstRow(planner, extremes[i], columns).node);
+  }
+  if (IsSafer(planner, plain.cost + plain.rows * kAggregatedRowCost,
+              CostAtRisk(planner, *rel.node)) &&
+      MayFallBack(planner)) {
+    const auto all_rows = [&] {
+      return KeepColumns(planner, PlanProduct(planner, input, nullptr), columns);
+    };
+    AddFallback(planner, all_rows, nullptr, &rel);
   }
   return rel;
 }

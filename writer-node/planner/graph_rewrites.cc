@@ -6,9 +6,11 @@
 
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/planner/column_estimates.h"
+#include "writer-node/planner/fixed_groups.h"
 #include "writer-node/planner/join_graph.h"
 #include "writer-node/planner/key_condition.h"
 #include "writer-node/planner/or_conditions.h"
+#include "writer-node/planner/selectivity.h"
 
 namespace borealis::planner {
 namespace {
@@ -107,22 +109,27 @@ bool RepeatsColumn(const JoinGraph& graph) {
   });
 }
 
-// Returns whether a condition of an inner leaf asks for NULL in a column of its primary key.
-bool AsksForMissingNull(const JoinLeaf& leaf) {
-  const binder::From* from = leaf.table();
-  if (leaf.kind != JoinKind::kInner || from == nullptr || from->family != nullptr ||
-      from->table->is_virtual)
-    return false;
-  return std::ranges::any_of(leaf.own, [from](const Conjunct* conjunct) {
+bool IsInPrimaryKey(const binder::From& from, int id) {
+  const auto found = std::ranges::find(from.columns, id, &binder::BoundColumn::id);
+  if (found == from.columns.end() || from.family != nullptr || from.table->is_virtual) return false;
+  const ColumnId column = from.table->columns[static_cast<size_t>(found - from.columns.begin())].id;
+  return std::ranges::count(from.table->primary.columns, column, &catalog::IndexColumn::column) > 0;
+}
+
+// Returns whether a condition of an inner leaf asks for NULL in a column of its primary key, or in
+// one where another condition rejects it.
+bool AsksForMissingNull(const binder::Statement& statement, const JoinLeaf& leaf) {
+  if (leaf.kind != JoinKind::kInner || leaf.table() == nullptr) return false;
+  std::set<int> nulls;
+  for (const Conjunct* conjunct : leaf.own) {
     const sql::Expr& e = *conjunct->expr;
-    if (e.kind != sql::ExprKind::kIsNull || e.negated || e.all) return false;
-    const auto found =
-        std::ranges::find(from->columns, ColumnIdOf(*e.args[0]), &binder::BoundColumn::id);
-    if (found == from->columns.end()) return false;
-    const ColumnId column =
-        from->table->columns[static_cast<size_t>(found - from->columns.begin())].id;
-    return std::ranges::count(from->table->primary.columns, column, &catalog::IndexColumn::column) >
-           0;
+    if (e.kind != sql::ExprKind::kIsNull || e.negated || e.all) continue;
+    const int id = ColumnIdOf(*e.args[0]);
+    if (IsInPrimaryKey(*leaf.table(), id)) return true;
+    if (id >= 0) nulls.insert(id);
+  }
+  return !nulls.empty() && std::ranges::any_of(leaf.own, [&](const Conjunct* conjunct) {
+    return RejectsNull(statement, *conjunct->expr, nulls);
   });
 }
 
@@ -151,11 +158,9 @@ class ConditionDeriver {
       return true;
     });
     graph_.classes = equal_.Classes();
+    SpreadBounds();
     for (const EqualClass& each : graph_.classes) SpreadClass(each);
-    for (const auto& [first, second] : equal_.value_pairs()) {
-      const sql::Expr& gate = *planner_.made_exprs_.emplace_back(MakeEquality(*first, *second));
-      graph_.conditions.push_back(graph_.AddConjunct(*planner_.statement_, gate));
-    }
+    for (const auto& [first, second] : equal_.value_pairs()) AddGate(MakeEquality(*first, *second));
     for (JoinLeaf& leaf : graph_.leaves) {
       if (leaf.kind != JoinKind::kInner) SpreadValuesIntoOn(&leaf);
     }
@@ -176,9 +181,58 @@ class ConditionDeriver {
     leaf->own.push_back(graph_.AddConjunct(*planner_.statement_, kept));
   }
 
-  // A sub-select has received the value already if it can use it (simplify.cc).
-  static bool TakesValues(const JoinLeaf& leaf) {
-    return leaf.items.size() != 1 || leaf.items[0]->kind != binder::FromKind::kSubquery;
+  void AddGate(ExprPtr condition) {
+    const sql::Expr& kept = *planner_.made_exprs_.emplace_back(std::move(condition));
+    graph_.conditions.push_back(graph_.AddConjunct(*planner_.statement_, kept));
+  }
+
+  // The bounds of a column hold for its class. If that has a value, they are tested on it once.
+  void SpreadBounds() {
+    constexpr size_t kSpreadBoundsMax = 4;
+    std::map<int, std::vector<const sql::Expr*>> bounds;  // by column
+    for (const JoinLeaf& leaf : graph_.leaves) {
+      if (leaf.kind != JoinKind::kInner || leaf.table() == nullptr) continue;
+      for (const Conjunct* conjunct : leaf.own) {
+        const sql::Expr* column = equal_.BoundedColumn(*conjunct->expr);
+        const EqualClass* found = column == nullptr ? nullptr : equal_.ClassOf(ColumnIdOf(*column));
+        if (found == nullptr) continue;
+        if (found->value != nullptr) {
+          AddGate(WithColumnReplaced(*conjunct->expr, *column, *found->value));
+        } else if (auto& known = bounds[ColumnIdOf(*column)]; known.size() < kSpreadBoundsMax) {
+          known.push_back(conjunct->expr);
+        }
+      }
+    }
+    for (EqualClass& each : graph_.classes) SpreadNarrowest(bounds, &each);
+  }
+
+  void SpreadNarrowest(const std::map<int, std::vector<const sql::Expr*>>& bounds,
+                       EqualClass* each) {
+    int narrowest = -1;
+    for (const sql::Expr* column : each->columns) {
+      const auto own = bounds.find(ColumnIdOf(*column));
+      if (own == bounds.end()) continue;
+      const double share = Selectivity(planner_, *leaf_of_.at(own->first)->table(), own->second);
+      if (share > std::min(each->bounded_share, kRestrictionShareMax)) continue;
+      narrowest = own->first;
+      each->bounded_share = share;
+    }
+    if (narrowest < 0) return;
+    for (const sql::Expr* column : each->columns) {
+      const int id = ColumnIdOf(*column);
+      if (leaf_of_.at(id)->table() == nullptr) continue;
+      each->bounded.insert(id);
+      if (id == narrowest) continue;
+      for (const sql::Expr* bound : bounds.at(narrowest)) {
+        AddOwn(WithColumnReplaced(*bound, *equal_.BoundedColumn(*bound), *column), leaf_of_.at(id));
+      }
+    }
+  }
+
+  // Any other sub-select has received the value already if it can use it (simplify.cc).
+  bool TakesValue(const JoinLeaf& leaf, int id) const {
+    return leaf.items.size() != 1 || leaf.items[0]->kind != binder::FromKind::kSubquery ||
+           GroupKeyBehind(planner_, *leaf.items[0], id) != nullptr;
   }
 
   // Joins equate one column of each side, so those within one leaf are equated there.
@@ -189,7 +243,7 @@ class ConditionDeriver {
       JoinLeaf* leaf = leaf_of_.at(id);
       const auto [earlier, is_first] = first.try_emplace(leaf, column);
       if (!is_first) AddOwn(MakeEquality(*earlier->second, *column), leaf);
-      if (each.value != nullptr && !each.given_value.contains(id) && TakesValues(*leaf)) {
+      if (each.value != nullptr && !each.given_value.contains(id) && TakesValue(*leaf, id)) {
         AddOwn(MakeEquality(*column, *each.value), leaf);
       }
     }
@@ -206,7 +260,7 @@ class ConditionDeriver {
         const EqualClass* other = right.ClassOf(ColumnIdOf(*condition.args[1 - side]));
         const auto left = leaf_of_.find(ColumnIdOf(*condition.args[side]));
         if (other != nullptr && other->value != nullptr && left != leaf_of_.end() &&
-            left->second->kind == JoinKind::kInner && TakesValues(*left->second)) {
+            left->second->kind == JoinKind::kInner && TakesValue(*left->second, left->first)) {
           AddOwn(MakeEquality(*condition.args[side], *other->value), left->second);
         }
       }
@@ -217,10 +271,11 @@ class ConditionDeriver {
   void SpreadValuesIntoOn(JoinLeaf* leaf) {
     for (const Conjunct* conjunct : leaf->on) {
       const sql::Expr& condition = *conjunct->expr;
-      for (size_t side = 0; side < 2 && IsPlainEquality(condition) && TakesValues(*leaf); ++side) {
+      for (size_t side = 0; side < 2 && IsPlainEquality(condition); ++side) {
+        const int id = ColumnIdOf(*condition.args[side]);
         const EqualClass* other = equal_.ClassOf(ColumnIdOf(*condition.args[1 - side]));
-        if (other != nullptr && other->value != nullptr &&
-            leaf->ids.contains(ColumnIdOf(*condition.args[side]))) {
+        if (other != nullptr && other->value != nullptr && leaf->ids.contains(id) &&
+            TakesValue(*leaf, id)) {
           AddOwn(MakeEquality(*condition.args[side], *other->value), leaf);
           graph_.implied_shares[conjunct] = 0;
         }
@@ -255,7 +310,10 @@ class ConditionDeriver {
 void ImproveJoinGraph(Planner& planner, const std::set<int>* wanted, JoinGraph* graph) {
   if (graph->leaves.size() > 1 && wanted != nullptr) RemoveUnusedJoins(planner, *wanted, graph);
   if (graph->leaves.size() > 1 || RepeatsColumn(*graph)) ConditionDeriver(planner, graph).Run();
-  if (std::ranges::any_of(graph->leaves, AsksForMissingNull)) {
+  const auto is_empty = [&](const JoinLeaf& leaf) {
+    return AsksForMissingNull(*planner.statement_, leaf);
+  };
+  if (std::ranges::any_of(graph->leaves, is_empty)) {
     const sql::Expr& never = *planner.made_exprs_.emplace_back(sql::MakeBool(false));
     graph->conditions.push_back(graph->AddConjunct(*planner.statement_, never));
   }

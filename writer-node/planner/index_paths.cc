@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/sql/key.h"
-#include "writer-node/binder/bind_rules.h"
 #include "writer-node/binder/implication.h"
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/planner/selectivity.h"
@@ -133,16 +132,6 @@ bool AllImply(const Conditions& conditions, const sql::Expr& conclusion) {
   return binder::Implies(*premise, conclusion);
 }
 
-bool CallsRoutine(const catalog::IndexExpressions& expressions) {
-  bool found = false;
-  const auto look = [&found](const sql::Expr& e) { return !(found |= e.routine != nullptr); };
-  for (const ExprPtr& key : expressions.keys) {
-    if (key != nullptr) sql::Visit(*key, look);
-  }
-  if (expressions.predicate != nullptr) sql::Visit(*expressions.predicate, look);
-  return found;
-}
-
 // Whether a key gives the value back. It loses the padding of char(n), the scale of a numeric, and
 // the sign of a float's zero.
 bool KeyKeepsValue(const sql::Type& type) {
@@ -179,9 +168,13 @@ bool IndexPathFinder::EntriesSuffice(const catalog::IndexDescriptor& index,
                                      const Conditions& implied) const {
   const catalog::TableDescriptor& table = *from_.table;
   std::vector<bool> held(from_.columns.size());
+  const auto is_included = [&index](ColumnId column) {
+    return index.covering && std::ranges::count(index.included, column) > 0;
+  };
+  for (size_t i = 0; i < held.size(); ++i) held[i] = is_included(table.columns[i].id);
   for (const auto* parts : {&index.columns, &table.primary.columns}) {
     for (const catalog::IndexColumn& part : *parts) {
-      if (!part.expression_sql.empty()) continue;
+      if (!part.expression_sql.empty() || is_included(part.column)) continue;
       const auto position = static_cast<size_t>(table.ColumnPosition(part.column));
       if (planner_.NeedsColumn(from_, position) && !KeyKeepsValue(table.KeyType(part)))
         return false;
@@ -193,45 +186,6 @@ bool IndexPathFinder::EntriesSuffice(const catalog::IndexDescriptor& index,
       return false;
   }
   return true;
-}
-
-const BoundIndex* IndexPathFinder::FindIndex(const catalog::IndexDescriptor& index) const {
-  const auto [entry, added] = planner_.indexes_.try_emplace({&index, from_.columns[0].id});
-  if (added) entry->second = BindIndex(index);
-  return entry->second ? &*entry->second : nullptr;
-}
-
-std::optional<BoundIndex> IndexPathFinder::BindIndex(const catalog::IndexDescriptor& index) const {
-  if (index.state != catalog::IndexState::kPublic) return std::nullopt;
-  const catalog::TableDescriptor& table = *from_.table;
-  catalog::IndexExpressions expressions;
-  if (!index.predicate_sql.empty() ||
-      std::any_of(index.columns.begin(), index.columns.end(),
-                  [](const catalog::IndexColumn& part) { return !part.expression_sql.empty(); })) {
-    binder::BindOptions options;
-    options.catalog = planner_.statement_->catalog;
-    auto bound = binder::BindIndexExpressions(table, index, options);
-    // The past is read with today's functions, which need not be those that made the entries.
-    if (options.catalog->present() != nullptr && (!bound.ok() || CallsRoutine(*bound)))
-      return std::nullopt;
-    if (!bound.ok()) throw PlanFailure{bound.status()};
-    expressions = std::move(*bound);
-  }
-  BoundIndex out{&index, std::move(expressions.keys), std::move(expressions.predicate)};
-  out.keys.resize(index.columns.size());
-  const auto renumber = [this](ExprPtr* e) {
-    if ((*e)->kind != ExprKind::kColumn) return;
-    (*e)->slot = static_cast<uint32_t>(from_.columns[(*e)->slot].id);
-  };
-  for (size_t i = 0; i < out.keys.size(); ++i) {
-    if (out.keys[i] == nullptr) {
-      const auto position = static_cast<uint32_t>(table.ColumnPosition(index.columns[i].column));
-      out.keys[i] = sql::MakeColumn(position, from_.columns[position].type);
-    }
-    sql::Rewrite(&out.keys[i], renumber);
-  }
-  if (out.predicate != nullptr) sql::Rewrite(&out.predicate, renumber);
-  return out;
 }
 
 bool IndexPathFinder::Covers(const BoundIndex& index, const Conditions& conditions) {
@@ -290,7 +244,8 @@ std::optional<IndexMatch> IndexPathFinder::Match(const BoundIndex& index,
 
 void IndexPathFinder::Estimate(const BoundIndex& index, Conditions used, const Conditions& implied,
                                IndexMatch* match) const {
-  if (index.predicate != nullptr) used.push_back(index.predicate.get());
+  if (index.predicate != nullptr && (used.empty() || !Covers(index, used)))
+    used.push_back(index.predicate.get());
   match->restricts = !used.empty();
   const IndexRange& range = match->range;
   const bool primary = index.descriptor->id == from_.table->primary.id;

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "writer-node/planner/bound_index.h"
 #include "writer-node/planner/costs.h"
 #include "writer-node/planner/key_condition.h"
 
@@ -55,9 +56,9 @@ class IndexPathFinder {
     size_t whole = 0;  // so many of `all` need no test if a partial index's predicate implies them
   };
 
-  // Returns null for an index that cannot be used. The planner keeps the result.
-  const BoundIndex* FindIndex(const catalog::IndexDescriptor& index) const;
-  std::optional<BoundIndex> BindIndex(const catalog::IndexDescriptor& index) const;
+  const BoundIndex* FindIndex(const catalog::IndexDescriptor& index) const {
+    return FindBoundIndex(planner_, from_, index);
+  }
   // `implied` are conditions that the index's predicate implies, and that will not be tested.
   bool EntriesSuffice(const catalog::IndexDescriptor& index,
                       const std::vector<const sql::Expr*>& implied) const;

@@ -18,26 +18,9 @@ bool FollowsNull(const sql::Expr& e, const std::set<int>& ids) {
     return std::ranges::any_of(e.args, [&](const ExprPtr& arg) { return FollowsNull(*arg, ids); });
   }
   const bool passes = e.kind == ExprKind::kRelabel || e.kind == ExprKind::kCollate ||
+                      e.kind == ExprKind::kIoCast || e.kind == ExprKind::kTypmod ||
                       e.kind == ExprKind::kNot || e.kind == ExprKind::kInList;
   return passes && FollowsNull(*e.args[0], ids);
-}
-
-// Returns whether the condition cannot be true when all the columns are NULL.
-bool RejectsNull(const binder::Statement& statement, const sql::Expr& e, const std::set<int>& ids) {
-  const auto rejects = [&](const ExprPtr& arg) { return RejectsNull(statement, *arg, ids); };
-  if (e.kind == sql::ExprKind::kSubplan && !e.negated) {
-    const binder::Query& query = *statement.subqueries[e.slot].query;
-    if (e.subplan_kind == sql::SubplanKind::kExists) {
-      return IsSelectFromWhere(query) && query.where != nullptr && rejects(query.where);
-    }
-    return e.subplan_kind == sql::SubplanKind::kAny && e.args.size() == 1 && e.function->strict &&
-           FollowsNull(*e.args[0], ids);
-  }
-  if (e.kind == sql::ExprKind::kAnd) return std::ranges::any_of(e.args, rejects);
-  if (e.kind == sql::ExprKind::kOr) return std::ranges::all_of(e.args, rejects);
-  const bool not_null = e.kind == sql::ExprKind::kIsNull && e.negated;
-  const bool any = e.kind == sql::ExprKind::kAnyAll && !e.all && !e.negated && e.function->strict;
-  return FollowsNull(not_null || any ? *e.args[0] : e, ids);
 }
 
 // Returns one type for each family whose values hash and compare alike.
@@ -272,6 +255,23 @@ class GraphBuilder {
 
 }  // namespace
 
+bool RejectsNull(const binder::Statement& statement, const sql::Expr& e, const std::set<int>& ids) {
+  const auto rejects = [&](const ExprPtr& arg) { return RejectsNull(statement, *arg, ids); };
+  if (e.kind == sql::ExprKind::kSubplan && !e.negated) {
+    const binder::Query& query = *statement.subqueries[e.slot].query;
+    if (e.subplan_kind == sql::SubplanKind::kExists) {
+      return IsSelectFromWhere(query) && query.where != nullptr && rejects(query.where);
+    }
+    return e.subplan_kind == sql::SubplanKind::kAny && e.args.size() == 1 && e.function->strict &&
+           FollowsNull(*e.args[0], ids);
+  }
+  if (e.kind == sql::ExprKind::kAnd) return std::ranges::any_of(e.args, rejects);
+  if (e.kind == sql::ExprKind::kOr) return std::ranges::all_of(e.args, rejects);
+  const bool not_null = e.kind == sql::ExprKind::kIsNull && e.negated;
+  const bool any = e.kind == sql::ExprKind::kAnyAll && !e.all && !e.negated && e.function->strict;
+  return FollowsNull(not_null || any ? *e.args[0] : e, ids);
+}
+
 bool IsSubset(const std::set<int>& part, const std::set<int>& whole) {
   return std::ranges::all_of(part, [&](int id) { return whole.count(id) > 0; });
 }
@@ -297,7 +297,12 @@ void Product::AddCondition(const sql::Expr& condition) {
 }
 
 const binder::From* JoinLeaf::table() const {
-  return items.size() == 1 && items[0]->kind == binder::FromKind::kTable ? items[0] : nullptr;
+  if (items.size() != 1 || items[0]->kind != binder::FromKind::kTable) return nullptr;
+  const auto may_join = [](const Conjunct* conjunct) {
+    const sql::Expr& e = *conjunct->expr;
+    return (e.kind == sql::ExprKind::kNot ? *e.args[0] : e).kind == sql::ExprKind::kSubplan;
+  };
+  return kind != JoinKind::kInner && std::ranges::any_of(own, may_join) ? nullptr : items[0];
 }
 
 Product JoinLeaf::With(const std::vector<Conjunct*>& more) const {

@@ -42,7 +42,7 @@ struct JoinLeaf {
   // an inner join, and so may come first.
   std::vector<const sql::Expr*> unique_keys;
 
-  // Returns its table if it is one.
+  // Returns its table if it is one, and no sub-select of its own conditions may be joined to that.
   const binder::From* table() const;
   // Returns its items under its own conditions and `more`.
   Product With(const std::vector<Conjunct*>& more) const;
@@ -70,6 +70,9 @@ void ImproveJoinGraph(Planner& planner, const std::set<int>* wanted, JoinGraph* 
 
 // Plans the joins of a product (join_builder.cc). `sort` may be null.
 Rel PlanProduct(Planner& planner, const Product& product, const SortRequest* sort);
+
+// Returns whether the condition cannot be true when all the columns are NULL.
+bool RejectsNull(const binder::Statement& statement, const sql::Expr& e, const std::set<int>& ids);
 
 bool IsSubset(const std::set<int>& part, const std::set<int>& whole);
 bool Overlap(const std::set<int>& a, const std::set<int>& b);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "writer-node/planner/estimates.h"
+#include "writer-node/planner/fixed_groups.h"
 
 namespace borealis::planner {
 namespace {
@@ -13,6 +14,7 @@ constexpr int kEstimateDepthMax = 2;
 constexpr double kOrderedHashRowsMax = 100'000;
 constexpr double kMergedRowsMin = 2000;  // below that, a hash table is always as good
 constexpr double kAntiShareMin = 0.1;
+constexpr double kGroupLookupCost = 100;  // to start an aggregation, and to keep its result
 
 bool StopsAtFirstMatch(JoinKind kind) {
   return kind == JoinKind::kSemi || kind == JoinKind::kAnti;
@@ -66,6 +68,7 @@ std::optional<SortRequest> JoinMethods::RequestOfLeaf(size_t leaf) const {
   const JoinLeaf& own = model_.graph().leaves[leaf];
   SortRequest request;
   request.any_order = sort_->any_order;
+  request.guarded = sort_->guarded;
   request.groups = model_.alone(leaf).rows;  // a sort below the joins has to keep all rows
   if (sort_->limited()) {
     request.wanted_rows =
@@ -125,15 +128,18 @@ JoinMethods::Probe JoinMethods::FindProbe(size_t index, const std::vector<Conjun
   if (leaf.lateral) return {JoinMethod::kParameter, kReopenCost + alone};
   if (on.empty()) return {};
   std::optional<Estimate> again;
-  if (leaf.table() != nullptr) {
+  const bool grouped = leaf.items.size() == 1 && planner_.estimate_depth_ < kEstimateDepthMax &&
+                       FixedGroups(planner_, *leaf.items[0], on).rest().size() < on.size();
+  if (leaf.table() != nullptr || grouped) {
     std::vector<Conjunct*> all = leaf.own;
     all.insert(all.end(), on.begin(), on.end());
-    again = EstimateTable(planner_, *leaf.table(), all);
+    again = EstimateItem(planner_, *leaf.items[0], all);
   } else if (leaf.kind != JoinKind::kInner && planner_.estimate_depth_ < kEstimateDepthMax &&
              std::ranges::all_of(leaf.items, is_plain)) {
     again = EstimateProduct(planner_, leaf.With(on), nullptr);
   }
   if (!again) return {};
+  if (grouped) again->cost += kGroupLookupCost;
   const double read = StopsAtFirstMatch(leaf.kind) ? std::min(1.0, 2 / again->rows) : 1;
   const auto shortened = [&](double cost) {
     return std::min(again->startup, cost) * (1 - read) + cost * read;
@@ -162,6 +168,7 @@ const JoinMethods::Probe& JoinMethods::ProbeOf(size_t leaf, uint64_t on_mask) {
 double JoinMethods::RowsOf(JoinKind kind, double left, double right) const {
   const double matches = right * facts_.key_share * facts_.rest_share;
   const double matched = std::min({1.0, matches, facts_.found_share});
+  if (facts_.unmatched_only) kind = JoinKind::kAnti;
   const double each = kind == JoinKind::kSemi   ? matched
                       : kind == JoinKind::kAnti ? std::max(kAntiShareMin, 1 - matched)
                       : kind == JoinKind::kLeft ? matches + 1 - matched

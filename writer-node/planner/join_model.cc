@@ -86,6 +86,10 @@ void JoinModel::AddCondition(Conjunct* conjunct, int owner) {
   // A column of an outer join's leaf has NULLs that its statistics do not know.
   const bool unmatched = owner < 0 && expr.kind == sql::ExprKind::kIsNull && !expr.negated;
   predicate.share = unmatched ? 0.3 : ConditionShare(planner_, items_, expr);
+  if (unmatched && ColumnIdOf(*expr.args[0]) >= 0) {
+    const auto values = EstimateValues(planner_, items_, *expr.args[0]);
+    predicate.unmatched_only = values.table != nullptr && values.null_share == 0;
+  }
   predicate.cost = ConditionCost(planner_, expr);
   if (const auto found = graph_.implied_shares.find(conjunct);
       found != graph_.implied_shares.end()) {
@@ -101,7 +105,13 @@ void JoinModel::AddClass(const EqualClass& equal) {
   JoinPredicate predicate;
   predicate.implied = equal.value != nullptr;
   for (const sql::Expr* column : equal.columns) {
-    predicate.leaves |= predicate.sides.emplace_back(MakeSide(*column, true)).leaves;
+    KeySide& side = predicate.sides.emplace_back(MakeSide(*column, true));
+    predicate.leaves |= side.leaves;
+    if (equal.bounded.contains(side.id)) {
+      side.bounded_share = equal.bounded_share;
+      side.values.null_share = 0;
+    }
+    side.kept = std::clamp(side.values.distinct * side.bounded_share, 1.0, side.kept);
     class_of_[ColumnIdOf(*column)] = static_cast<int>(predicates_.size());
   }
   std::ranges::stable_sort(predicate.sides, std::greater<>(), [this](const KeySide& side) {
@@ -209,8 +219,11 @@ std::optional<JoinKey> JoinModel::KeyOf(int number, JoinedLeaves left, JoinedLea
     pair = {SharedDomain(planner_, key.left->values, key.right->values),
             CommonValueShare(planner_, key.left->values, key.right->values)};
   }
-  const double domain = std::max(
-      {std::min(pair.domain, std::max(left_domain, right_domain)), left_kept, right_kept, 1.0});
+  // Bounds that both sides have been given do not count twice.
+  const double bounded = std::max(key.left->bounded_share, key.right->bounded_share);
+  const double domain =
+      std::max({std::min(pair.domain, std::max(left_domain, right_domain) * bounded), left_kept,
+                right_kept, 1.0});
   const double present = (1 - key.left->values.null_share) * (1 - key.right->values.null_share);
   key.share = std::max({present / domain, pair.common_share, 1 / kEstimateMax});
   facts->found_share = std::min(facts->found_share, right_kept / domain);
@@ -250,7 +263,8 @@ void JoinModel::Describe(JoinedLeaves left, JoinedLeaves right, int single, bool
                   [&](int number, size_t position, bool on) {
                     const JoinPredicate& predicate = predicates_[static_cast<size_t>(number)];
                     if (!on) {
-                      facts->after_share *= predicate.share;
+                      facts->unmatched_only |= predicate.unmatched_only;
+                      if (!predicate.unmatched_only) facts->after_share *= predicate.share;
                       return;
                     }
                     facts->connected = true;

@@ -20,7 +20,8 @@ struct KeySide {
   LeafSet leaves;
   int id = -1;  // of a column that a merge join can use
   ValueEstimate values = {};
-  double kept = 1;  // the distinct values that pass the leaves' own conditions
+  double kept = 1;           // the distinct values that pass the leaves' own conditions
+  double bounded_share = 1;  // of those values, the ones within the bounds of its class
   // Once these leaves are joined with its own, it has no more than so many values.
   LeafSet narrowing = {};
   double narrowed = kAllRows;
@@ -34,6 +35,7 @@ struct JoinPredicate {
   Conjunct* conjunct = nullptr;  // null for a class
   std::vector<KeySide> sides;    // empty unless it can be hashed
   bool implied = false;          // by the leaves' own conditions
+  bool unmatched_only = false;   // IS NULL of a column that only an outer join makes NULL
   double share = 1;              // of the pairs that pass, where it is no key
   double cost = 0;
 };
@@ -48,11 +50,12 @@ struct JoinKey {
 
 struct JoinFacts {
   std::vector<JoinKey> keys;
-  double key_share = 1;    // of the pairs, those with equal keys
-  double rest_share = 1;   // of these, those that pass the rest of ON
-  double rest_cost = 0;    // for each of them
-  double found_share = 1;  // of the left rows, those whose keys the right side has
-  double after_share = 1;  // of the result, the rows that pass the conditions above the join
+  double key_share = 1;         // of the pairs, those with equal keys
+  double rest_share = 1;        // of these, those that pass the rest of ON
+  double rest_cost = 0;         // for each of them
+  double found_share = 1;       // of the left rows, those whose keys the right side has
+  double after_share = 1;       // of the result, the rows that pass the conditions above the join
+  bool unmatched_only = false;  // one of those, which has no part in the share
   // If the right side is one leaf: which of its first 64 predicates are part of ON.
   uint64_t on_mask = 0;
   bool connected = false;

@@ -32,6 +32,7 @@ struct SortRequest {
   bool hashes = false;     // without the order it uses a hash table, and does not sort
   // If not 0, it uses only the first of the rows that agree in so many first columns.
   size_t distinct_columns = 0;
+  bool guarded = false;  // a Fallback can take over if the wanted rows do not come early
 
   bool limited() const { return wanted_rows < kAllRows; }
 };

@@ -59,9 +59,11 @@ double ExpectedGroups(const Aggregate& aggregate, double input_rows) {
 void ChooseParallel(const PlanNode& node, const Consumer& consumer, Use use, TableAccess* scan) {
   // Merging a group costs the writer more than adding a row does.
   const Aggregate* const aggregate = consumer.aggregate();
+  const double input_rows =
+      consumer.joins.empty() ? node.rows : std::min(node.rows, consumer.joins.back()->rows);
   const bool grouped =
       aggregate != nullptr && !aggregate->sorted &&
-      (aggregate->rows < kFewGroups || ExpectedGroups(*aggregate, node.rows) < node.rows / 2);
+      (aggregate->rows < kFewGroups || ExpectedGroups(*aggregate, input_rows) < input_rows / 2);
   scan->parallel = ParallelScan::kPossible;
   const bool large = use.to_the_end && scan->scanned_rows >= kParallelStartCost;
   if (!grouped && !large) return;

@@ -1,7 +1,9 @@
 #include "writer-node/planner/parallel_fragment.h"
 
 #include <algorithm>
+#include <numeric>
 #include <optional>
+#include <set>
 
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/planner/plan_family.h"
@@ -23,6 +25,39 @@ std::optional<Consumer> SearchConsumer(const PlanNode& node, const Ancestry* abo
   return std::nullopt;
 }
 
+// Returns none for a join that keeps unmatched right rows, which no single piece can know.
+std::optional<fragment::JoinKind> FragmentKindOf(JoinKind kind) {
+  switch (kind) {
+    case JoinKind::kInner:
+      return fragment::JoinKind::kInner;
+    case JoinKind::kLeft:
+      return fragment::JoinKind::kLeft;
+    case JoinKind::kSemi:
+      return fragment::JoinKind::kSemi;
+    case JoinKind::kAnti:
+      return fragment::JoinKind::kAnti;
+    case JoinKind::kRight:
+    case JoinKind::kFull:
+      break;
+  }
+  return std::nullopt;
+}
+
+// Returns the slots of the left row, followed by the right one, that a join yields.
+std::vector<int> OutputSlotsOf(const HashJoin& join) {
+  if (join.output) return *join.output;
+  std::vector<int> all(join.columns.size());
+  std::iota(all.begin(), all.end(), 0);
+  return all;
+}
+
+// Returns a type that holds the keys of both sides, which may be numbers of different widths.
+sql::Type FragmentKeyType(const sql::Type& type) {
+  const sql::TypeOid portable = fragment::PortableType(type);
+  if (portable == sql::oid::kInt2 || portable == sql::oid::kInt4) return {sql::oid::kInt8};
+  return {portable == sql::oid::kFloat4 ? sql::oid::kFloat8 : portable};
+}
+
 // Adds a consumer's work to a fragment. Each method returns false if that is not portable, and may
 // leave a part of it behind.
 class ConsumerTranslator {
@@ -41,7 +76,9 @@ class ConsumerTranslator {
       return !call.distinct && call.order_keys.empty() &&
              translator_.AddCall(*call.aggregate, call.args, call.filter.get(), &out_);
     };
-    return AddKeys(node.keys) && std::ranges::all_of(node.calls, add_call);
+    const auto add_join = [this](const HashJoin* join) { return AddJoin(*join); };
+    return std::ranges::all_of(consumer_.joins, add_join) && AddKeys(node.keys) &&
+           std::ranges::all_of(node.calls, add_call);
   }
 
   // If all calls are DISTINCT ones, a row that repeats the keys and the arguments has no effect.
@@ -75,6 +112,28 @@ class ConsumerTranslator {
   }
 
  private:
+  // Makes the translator read the join's rows from then on.
+  bool AddJoin(const HashJoin& node) {
+    fragment::Join& join = out_.joins.emplace_back();
+    join.kind = *FragmentKindOf(node.join);
+    std::vector<sql::Type> key_types, value_types;
+    for (size_t i = 0; i < node.left_keys.size(); ++i) {
+      join.keys.push_back(translator_.Translate(*node.left_keys[i]));
+      key_types.push_back(FragmentKeyType(node.key_types[i]));
+    }
+    std::vector<int> right(node.right->columns.size(), -1);
+    for (const size_t slot : JoinedSlots(node)) {
+      right[slot] = width_++;
+      value_types.push_back({fragment::PortableType(node.right->columns[slot].type)});
+    }
+    join.rows = std::make_unique<fragment::JoinRows>(std::move(key_types), std::move(value_types));
+    translator_.AppendSlots(right);
+    if (node.condition != nullptr) join.condition = translator_.Translate(*node.condition);
+    translator_.MapSlots(OutputSlotsOf(node));
+    return fragment::HasPortableKeys(join) &&
+           (node.condition == nullptr || join.condition != nullptr);
+  }
+
   bool AddKeys(const std::vector<ExprPtr>& keys) {
     return std::ranges::all_of(
         keys, [this](const ExprPtr& key) { return translator_.AddKey(*key, &out_); });
@@ -109,11 +168,14 @@ class ConsumerTranslator {
   const Consumer& consumer_;
   fragment::Translator& translator_;
   fragment::Fragment& out_;
+  int width_ =
+      static_cast<int>(out_.columns.size());  // of the fragment's row, with the joins so far
 };
 
 void RemoveConsumerWork(fragment::Fragment* made) {
   made->aggregates = false;
   made->reduction = fragment::Reduction::kNone;
+  made->joins.clear();
   made->keys.clear();
   made->calls.clear();
   made->order.clear();
@@ -121,13 +183,18 @@ void RemoveConsumerWork(fragment::Fragment* made) {
 
 void AddConsumerWork(const Consumer& consumer, bool aggregate, fragment::Translator* translator,
                      fragment::Fragment* made) {
-  if (consumer.positions != nullptr) translator->MapSlots(*consumer.positions);
+  if (consumer.positions != nullptr) {
+    constexpr int kSystemColumns[] = {-1, -1};  // of a FamilyScan
+    translator->MapSlots(*consumer.positions);
+    translator->AppendSlots(kSystemColumns);
+  }
   ConsumerTranslator work(consumer, translator, made);
   const PlanNode& node = *consumer.node;
   if (aggregate && consumer.aggregate() != nullptr) {
     if (work.AddAggregation(*consumer.aggregate())) return;
     RemoveConsumerWork(made);
   }
+  if (!consumer.joins.empty()) return;
   const bool reduces = node.kind == NodeKind::kSort ? work.AddTop(static_cast<const Sort&>(node))
                        : node.kind == NodeKind::kDistinct
                            ? work.AddDistinct(static_cast<const Distinct&>(node))
@@ -139,17 +206,28 @@ void AddConsumerWork(const Consumer& consumer, bool aggregate, fragment::Transla
 
 Consumer ConsumerOf(const PlanNode& scan, const Ancestry* above) {
   Consumer consumer;
+  const PlanNode* input = &scan;
   if (above != nullptr && above->node->kind == NodeKind::kFamilyScan) {
     const auto& family = static_cast<const FamilyScan&>(*above->node);
     const auto own =
         std::ranges::find(family.scans, &scan, [](const PlanPtr& p) { return p.get(); });
     consumer.positions = &family.family->members[own - family.scans.begin()].positions;
+    input = &family;
     above = above->above;
+  }
+  for (; above != nullptr && above->node->kind == NodeKind::kHashJoin; above = above->above) {
+    const auto& join = static_cast<const HashJoin&>(*above->node);
+    if (join.left.get() != input || !FragmentKindOf(join.join) ||
+        consumer.joins.size() == fragment::kJoinsMax)
+      return {};
+    consumer.joins.push_back(&join);
+    input = &join;
   }
   for (; above != nullptr && above->node->kind == NodeKind::kProject; above = above->above) {
     consumer.projects.insert(consumer.projects.begin(), static_cast<const Project*>(above->node));
   }
-  if (above == nullptr) return {};
+  if (above == nullptr || (!consumer.joins.empty() && above->node->kind != NodeKind::kAggregate))
+    return {};
   const PlanNode& node = *above->node;
   const bool shares = node.kind == NodeKind::kSort
                           ? static_cast<const Sort&>(node).limit != nullptr
@@ -179,6 +257,22 @@ std::vector<std::pair<sql::RowColumn, uint32_t>> NeededColumnsOf(const TableAcce
   }
   std::ranges::sort(needed, {}, [](const auto& column) { return column.first.id.value(); });
   return needed;
+}
+
+std::vector<size_t> JoinedSlots(const HashJoin& join) {
+  const std::vector<int> output = OutputSlotsOf(join);
+  std::set<size_t> read(output.begin(), output.end());
+  if (join.condition != nullptr) {
+    sql::Visit(*join.condition, [&read](const sql::Expr& e) {
+      if (e.kind == sql::ExprKind::kColumn) read.insert(e.slot);
+      return true;
+    });
+  }
+  std::vector<size_t> slots;
+  for (const size_t slot : read) {
+    if (slot >= join.left->columns.size()) slots.push_back(slot - join.left->columns.size());
+  }
+  return slots;
 }
 
 fragment::Fragment MakeFragment(const TableAccess& scan, const Consumer& consumer, bool aggregate,

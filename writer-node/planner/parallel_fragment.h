@@ -21,6 +21,8 @@ struct Ancestry {
 struct Consumer {
   const PlanNode* node = nullptr;        // an Aggregate, a Sort with a limit, a Distinct, or null
   std::vector<const Project*> projects;  // between it and the scan, the upper ones first
+  // Between an Aggregate and the scan, which is on their left; the lower ones first.
+  std::vector<const HashJoin*> joins;
   // If the scan is one of a FamilyScan: the position in its row of each column of the family.
   const std::vector<int>* positions = nullptr;
 
@@ -36,9 +38,12 @@ Consumer ConsumerOf(const Plan& plan, const PlanNode& scan);
 // Returns the needed columns by rising id, each with its position in the table's row.
 std::vector<std::pair<sql::RowColumn, uint32_t>> NeededColumnsOf(const TableAccess& access);
 
+// Returns the slots of a join's right side that are the values of its fragment::JoinRows.
+std::vector<size_t> JoinedSlots(const HashJoin& join);
+
 // Returns the fragment of a scan, with as much of its filter and of the consumer's work as is
-// portable. It has a partial aggregation only if that is asked for. *whole_filter, if given, says
-// whether it has all of the filter.
+// portable. It has a partial aggregation only if that is asked for, and then the joins too, still
+// without their rows. *whole_filter, if given, says whether it has all of the filter.
 fragment::Fragment MakeFragment(const TableAccess& scan, const Consumer& consumer, bool aggregate,
                                 const fragment::Translator::Evaluate& evaluate,
                                 bool* whole_filter = nullptr);

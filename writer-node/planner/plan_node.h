@@ -54,6 +54,7 @@ enum class NodeKind : uint8_t {
   kRecursiveUnion,
   kFinishWith,
   kFamilyScan,
+  kFallback,
 };
 
 // Where an output column comes from, for RowDescription; zeros: computed.

@@ -85,6 +85,15 @@ struct WorkTableScan final : PlanNode {
   std::string alias;
 };
 
+// Two plans of the same few rows. `first` is quick if it finds them early, and slow otherwise. If
+// its reads come to cost more than `budget` before its end, the rows are those of `second`.
+struct Fallback final : PlanNode {
+  Fallback() : PlanNode(NodeKind::kFallback) {}
+  PlanPtr first;
+  PlanPtr second;
+  double budget = 0;
+};
+
 // The child's rows whose `keys` equal `probes`; a NULL equals nothing. The child reads no internal
 // parameter, so from the second opening on its rows can come from a hash table.
 struct HashIndex final : UnaryNode {

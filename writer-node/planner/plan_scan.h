@@ -21,6 +21,7 @@ struct TableAccess {
   std::vector<bool> needed;  // by column position; false: may be left NULL
   ExprPtr filter;            // over the table's row; may be null
   double scanned_rows = 0;   // of a scan: the expected number of rows in its ranges
+  double read_factor = 1;    // by which reads are expected to cost more than in the buffer pool
   // SELECT ... FOR UPDATE and the target of UPDATE and DELETE: the rows that pass are locked (their
   // accesses recorded) by the node above that changes or locks them; nothing for the scan to do.
 
@@ -96,7 +97,7 @@ struct IndexScan final : PlanNode, TableAccess, IndexRange {
   std::vector<IndexRange> alternatives;
   bool backward = false;
   // Only columns of the index and of the primary key are needed, of types whose values stand in a
-  // key as they are: the rows need not be read.
+  // key as they are, or included ones of a covering index: the rows need not be read.
   bool index_only = false;
   // Of a skip scan: no condition restricts so many first columns of the index, and `equal` and the
   // bounds apply to those that follow, under each of their values. Requires no alternatives.

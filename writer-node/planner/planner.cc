@@ -167,6 +167,10 @@ std::vector<const PlanNode*> Children(const PlanNode& node) {
       const auto& op = static_cast<const RecursiveUnion&>(node);
       return {op.left.get(), op.right.get()};
     }
+    case NodeKind::kFallback: {
+      const auto& plans = static_cast<const Fallback&>(node);
+      return {plans.first.get(), plans.second.get()};
+    }
     case NodeKind::kFamilyScan: {
       std::vector<const PlanNode*> scans;
       for (const PlanPtr& scan : static_cast<const FamilyScan&>(node).scans) {

@@ -132,12 +132,14 @@ class Planner {
   std::set<int> used_;  // numbers read anywhere
   bool has_effects_ = false;
   bool reads_member_rows_ = false;  // a FamilyScan keeps whole rows
+  int fallbacks_ = 0;
   int depth_ = 0;
   int estimate_depth_ = 0;
   std::map<const binder::Query*, std::array<double, 3>> estimates_;  // rows, cost, start-up cost
   // By descriptor, and the first column number of the item. None: the index cannot be used.
   std::map<std::pair<const catalog::IndexDescriptor*, int>, std::optional<BoundIndex>> indexes_;
-  std::vector<ExprPtr> order_exprs_;  // of OrderIdOf()
+  std::map<const binder::Query*, std::vector<const sql::Expr*>> fixed_keys_;  // of FixedGroups
+  std::vector<ExprPtr> order_exprs_;                                          // of OrderIdOf()
   std::map<const binder::CommonTable*, CteSlot> ctes_;
   std::map<TableId, FamilySize> family_sizes_;
   std::vector<ExprPtr> made_exprs_;  // conditions that the statement does not hold

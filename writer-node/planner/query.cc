@@ -2,7 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "writer-node/planner/costs.h"
+#include "writer-node/planner/estimates.h"
+#include "writer-node/planner/fallback.h"
 #include "writer-node/planner/recheck.h"
 #include "writer-node/planner/requests.h"
 
@@ -53,6 +54,11 @@ Rel PlanValues(Planner& planner, const binder::Query& query) {
   for (const auto& row : query.values) node->rows_exprs.push_back(planner.LowerAll(row, {}));
   node->cost = node->rows = static_cast<double>(query.values.size());
   return OutputsOf(query, std::move(node));
+}
+
+Rel PlanBody(Planner& planner, const binder::Query& query, const SortRequest& outputs) {
+  if (query.op != parser::SetOp::kNone) return PlanSetOp(planner, query, outputs);
+  return query.values.empty() ? PlanSelect(planner, query, outputs) : PlanValues(planner, query);
 }
 
 // Adds the select list, DISTINCT, ORDER BY, row locks and LIMIT.
@@ -328,17 +334,37 @@ class QueryFinisher {
   size_t width_ = 0;  // of the outputs and the lock keys
 };
 
+// Adds a plan that does not count on the query's LIMIT, if that is much cheaper where few rows
+// pass.
+void GuardEarlyStop(Planner& planner, const binder::Query& query, const SortRequest& outputs,
+                    bool trim, const SortRequest* outer, Rel* rel) {
+  const double at_risk = CostAtRisk(planner, *rel->node);
+  if (at_risk == 0) return;
+  const Estimate input = EstimateUnordered(planner, query);
+  if (!IsSafer(planner, input.cost + SortCost(input.rows, outputs.wanted_rows), at_risk)) return;
+  // A top-N sort is cheap, so no order is asked for, unless it tells DISTINCT ON's first rows.
+  SortRequest whole;
+  if (!query.distinct_on.empty()) whole.columns = outputs.columns;
+  const auto plan_second = [&] {
+    return QueryFinisher(planner, query, outputs, PlanBody(planner, query, whole))
+        .Finish(trim, outer);
+  };
+  AddFallback(planner, plan_second, outer, rel);
+}
+
 }  // namespace
 
 Rel Planner::PlanQuery(const binder::Query& query, bool trim, const SortRequest* outer) {
   const NestingGuard nesting(&depth_);
   Simplify(statement_, const_cast<binder::Query*>(&query));
   if (query.work_table >= 0) return PlanRecursiveUnion(*this, query);
-  const SortRequest outputs = OutputRequest(query, outer);
-  Rel rel = query.op != parser::SetOp::kNone ? PlanSetOp(*this, query, outputs)
-            : !query.values.empty()          ? PlanValues(*this, query)
-                                             : PlanSelect(*this, query, outputs);
-  return QueryFinisher(*this, query, outputs, std::move(rel)).Finish(trim, outer);
+  SortRequest outputs = OutputRequest(query, outer);
+  const bool guarded = MayGuardLimit(*this, query, outputs);
+  outputs.guarded |= guarded;
+  Rel rel =
+      QueryFinisher(*this, query, outputs, PlanBody(*this, query, outputs)).Finish(trim, outer);
+  if (guarded) GuardEarlyStop(*this, query, outputs, trim, outer, &rel);
+  return rel;
 }
 
 }  // namespace borealis::planner

@@ -5,6 +5,7 @@
 
 #include "common/sql/collation.h"
 #include "writer-node/planner/column_estimates.h"
+#include "writer-node/planner/fixed_groups.h"
 
 namespace borealis::planner {
 namespace {
@@ -70,6 +71,7 @@ std::optional<SortRequest> GroupingRequest(Planner& planner, const binder::Query
   if (query.group_by.empty() || !query.grouping_sets.empty()) return std::nullopt;
   SortRequest request;
   request.hashes = true;
+  request.guarded = outputs.guarded;
   bool follows = !query.distinct && query.windows.empty() && !outputs.any_order;
   std::vector<const sql::Expr*> keys;
   for (const binder::GroupKey& key : query.group_by) {
@@ -114,6 +116,10 @@ SortRequest RequestOfWindows(Planner& planner, const binder::Query& query,
 SelectInput::SelectInput(const Planner& planner, const binder::Query& query) {
   for (const binder::FromPtr& from : query.from) product.Add(*from);
   if (query.where != nullptr) product.AddCondition(*query.where);
+  for (const sql::Expr* fixed : FixedKeysOf(planner, query)) {
+    const auto is_same = [fixed](const sql::Expr* e) { return sql::Equal(*e, *fixed); };
+    if (std::ranges::none_of(product.conditions, is_same)) product.conditions.push_back(fixed);
+  }
   const bool joins = product.items.size() > 1 || (query.where && sql::HasSubplans(*query.where)) ||
                      (!product.items.empty() && product.items[0]->left != nullptr);
   if (!joins || !query.locks.empty()) return;

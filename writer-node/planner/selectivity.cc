@@ -7,6 +7,7 @@
 #include "writer-node/catalog/inheritance.h"
 #include "writer-node/catalog/reference_key.h"
 #include "writer-node/catalog/statistics.h"
+#include "writer-node/planner/bound_index.h"
 #include "writer-node/planner/column_statistics.h"
 #include "writer-node/planner/key_condition.h"
 
@@ -25,9 +26,8 @@ constexpr double kOtherShare = 0.3;
 // the whole table, which costs hardly less where the table is small, and far more where it is not.
 constexpr double kListShareMax = 0.02;
 constexpr double kArrayElements = 10;
-constexpr size_t kListValuesMax = 100;  // that are looked up; the others count as their mean
-// Below so many rows, testing a condition on a sample costs more than a wrong estimate does.
-constexpr double kSampledRowsMin = 1000;
+constexpr size_t kListValuesMax = 100;         // that are looked up; the others count as their mean
+constexpr size_t kComparedConditionsMax = 16;  // among which repetitions are looked for
 
 bool IsUniqueColumn(const catalog::TableDescriptor& table, ColumnId column) {
   const auto makes_unique = [column](const catalog::IndexDescriptor& index) {
@@ -104,12 +104,16 @@ class ShareEstimator {
     std::map<int, Bounds> ranges;  // by column position
     std::vector<std::pair<int, double>> equalities;
     double share = 1;
-    for (const sql::Expr* condition : conditions) {
+    for (size_t i = 0; i < conditions.size(); ++i) {
+      const sql::Expr* const condition = conditions[i];
+      const auto is_same = [condition](const sql::Expr* e) { return sql::Equal(*e, *condition); };
+      if (i < kComparedConditionsMax && std::ranges::any_of(conditions.first(i), is_same)) continue;
       const auto key = AsKeyCondition(planner_, from_, *condition);
       const int position = key ? PositionOf(*key->key) : -1;
       if (position < 0 || (key->op != KeyOperator::kBelow && key->op != KeyOperator::kAbove)) {
         const double own = key ? OfKey(*key, position) : OfOther(*condition);
-        if (position >= 0 && key->op == KeyOperator::kEqual) equalities.emplace_back(position, own);
+        if (IsColumn(position) && key->op == KeyOperator::kEqual)
+          equalities.emplace_back(position, own);
         share *= own;
         continue;
       }
@@ -135,7 +139,7 @@ class ShareEstimator {
   }
 
   double Distinct(int position) {
-    if (position >= 0 && IsUniqueColumn(*from_.table, Descriptor(position).id)) return rows_;
+    if (IsColumn(position) && IsUniqueColumn(*from_.table, Descriptor(position).id)) return rows_;
     const catalog::ColumnStatistics* column = ColumnAt(position);
     if (column == nullptr) return 1 / kEqualShare;
     // Values that are nearly unique in one partition are expected to differ from the others'.
@@ -147,7 +151,10 @@ class ShareEstimator {
   const catalog::ColumnStatistics* ColumnAt(int position) {
     if (position < 0 || statistics_.rows().value_or(0) == 0) return nullptr;
     const auto [entry, first] = columns_.try_emplace(position);
-    if (first) {
+    if (first && !IsColumn(position)) {
+      const IndexedExpression held = *ExpressionAt(*from_.table, position);
+      entry->second = statistics_.Expression(*held.index, held.column);
+    } else if (first) {
       const auto same = std::ranges::find(described_.columns, Descriptor(position).name,
                                           &catalog::ColumnDescriptor::name);
       if (same != described_.columns.end()) entry->second = statistics_.Column(*same);
@@ -155,17 +162,31 @@ class ShareEstimator {
     return entry->second ? &*entry->second : nullptr;
   }
 
+  // Returns -1 for anything but a column of the table, or an expression that has statistics. Those
+  // are left unused under a policy, for the reason that OfSample() gives.
+  int PositionOf(const sql::Expr& key) {
+    if (key.kind == ExprKind::kColumn) {
+      const auto at =
+          std::ranges::find(from_.columns, static_cast<int>(key.slot), &binder::BoundColumn::id);
+      return at == from_.columns.end() ? -1 : static_cast<int>(at - from_.columns.begin());
+    }
+    if (from_.policy != nullptr || from_.table->heads_family()) return -1;
+    const int position = PositionOfExpression(planner_, from_, key);
+    return ColumnAt(position) != nullptr ? position : -1;
+  }
+
  private:
   const catalog::ColumnDescriptor& Descriptor(int position) const {
     return from_.table->columns[static_cast<size_t>(position)];
   }
 
-  // Returns -1 for anything but a column of the table.
-  int PositionOf(const sql::Expr& key) const {
-    for (size_t i = 0; key.kind == ExprKind::kColumn && i < from_.columns.size(); ++i) {
-      if (from_.columns[i].id == static_cast<int>(key.slot)) return static_cast<int>(i);
-    }
-    return -1;
+  bool IsColumn(int position) const {
+    return position >= 0 && position < std::ssize(from_.columns);
+  }
+
+  sql::Type TypeAt(int position) const {
+    const std::optional<IndexedExpression> held = ExpressionAt(*from_.table, position);
+    return held ? held->index->columns[held->column].type() : Descriptor(position).type();
   }
 
   // Returns by what factor more rows have these values than if the columns were independent. Each
@@ -196,7 +217,7 @@ class ShareEstimator {
 
   // Returns a value of the condition, if it is known now.
   ExprPtr ConstantOf(const KeyCondition& key, size_t value, int position) const {
-    const sql::Type type = Descriptor(position).type();
+    const sql::Type type = TypeAt(position);
     ExprPtr folded = ComparesAsKey(key, type) ? ValueForKey(key, value, type) : nullptr;
     if (folded == nullptr || folded->kind == ExprKind::kConst) return folded;
     const auto& evaluate = planner_.options_.evaluate_stable;
@@ -208,7 +229,7 @@ class ShareEstimator {
   // Returns a value as statistics hold it.
   std::optional<Bytes> KeyOf(const sql::Type& given, const sql::Datum& value, int position) const {
     if (value.is_null()) return std::nullopt;
-    const sql::Type type = Descriptor(position).type();
+    const sql::Type type = TypeAt(position);
     const auto fitted = catalog::AsKeyOf(given, value, type);
     return fitted ? std::optional(catalog::StatisticsKeyOf(type, *fitted)) : std::nullopt;
   }
@@ -221,8 +242,7 @@ class ShareEstimator {
   // Evaluates a condition that reads one column on that column's statistics. Estimates show in
   // EXPLAIN, so this must not become a way to probe the rows that a policy hides.
   std::optional<double> OfSample(const sql::Expr& condition, double rare) {
-    if (from_.policy != nullptr || rows_ < kSampledRowsMin || sql::HasSubplans(condition))
-      return {};
+    if (from_.policy != nullptr || sql::HasSubplans(condition)) return {};
     std::set<int> ids;
     binder::CollectColumns(*planner_.statement_, condition, &ids);
     if (ids.size() != 1) return std::nullopt;
@@ -234,7 +254,7 @@ class ShareEstimator {
       if ((*e)->kind == ExprKind::kColumn) (*e)->slot = 0;
     });
     sql::FoldConstants(&test);
-    return ShareBySample(*ColumnAt(position), Descriptor(position).type(), *test, rare);
+    return ShareBySample(*ColumnAt(position), TypeAt(position), *test, rare);
   }
 
   double OfLike(const KeyCondition& key, int position) {
@@ -244,8 +264,8 @@ class ShareEstimator {
     if (pattern != nullptr && !pattern->value.is_null()) {
       const std::string_view text = pattern->value.string_value();
       const std::string_view prefix = text.substr(0, text.find_first_of("%_\\"));
-      const double share = std::max(ShareWithPrefix(*column, Descriptor(position).type(), prefix),
-                                    1 / Distinct(position));
+      const double share =
+          std::max(ShareWithPrefix(*column, TypeAt(position), prefix), 1 / Distinct(position));
       if (!prefix.empty() && text.substr(prefix.size()) == "%") return share;
       rare = std::min(rare, share);
     }
@@ -378,6 +398,13 @@ double Selectivity(Planner& planner, const binder::From& from, const sql::Expr& 
 
 double DistinctValues(Planner& planner, const binder::From& from, int position) {
   return std::min(ShareEstimator(planner, from).Distinct(position), planner.RowCount(*from.table));
+}
+
+std::optional<double> DistinctValues(Planner& planner, const binder::From& from,
+                                     const sql::Expr& expr) {
+  ShareEstimator estimator(planner, from);
+  const int position = estimator.PositionOf(expr);
+  return position < 0 ? std::nullopt : std::optional(estimator.Distinct(position));
 }
 
 double NullShare(Planner& planner, const binder::From& from, int position) {

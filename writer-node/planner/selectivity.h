@@ -18,6 +18,9 @@ double Selectivity(Planner& planner, const binder::From& from, const sql::Expr& 
 
 // Returns the expected number of distinct values in a column of the table; at least 1.
 double DistinctValues(Planner& planner, const binder::From& from, int position);
+// Does the same for an expression, if it has statistics.
+std::optional<double> DistinctValues(Planner& planner, const binder::From& from,
+                                     const sql::Expr& expr);
 double NullShare(Planner& planner, const binder::From& from, int position);
 // Returns the frequent values of a column, as statistics hold them, with their shares of the rows.
 std::map<Bytes, double> CommonValues(Planner& planner, const binder::From& from, int position);

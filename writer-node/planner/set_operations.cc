@@ -10,6 +10,7 @@ namespace {
 
 // A side that has to be sorted whole may be this small, or else a small share of the other.
 constexpr double kSortedSideRowsMax = 1000, kSortedSideShareMax = 0.1;
+constexpr double kSwappedRowsMin = 1000;
 
 // Returns whether merging the sides beats a sort above them, which keeps only the first rows.
 bool ShouldMerge(const Rel& left, const Rel& right, const SortRequest& request) {
@@ -28,6 +29,10 @@ Rel PlanSetOp(Planner& planner, const binder::Query& query, const SortRequest& o
   const std::optional<SortRequest> request = BranchRequest(query, outputs);
   Rel left = planner.PlanQuery(*query.left, true, request ? &*request : nullptr);
   Rel right = planner.PlanQuery(*query.right, true, request ? &*request : nullptr);
+  // The left side's rows are kept in a hash table.
+  if (query.op == parser::SetOp::kIntersect &&
+      left.node->rows > std::max(kSwappedRowsMin, right.node->rows))
+    std::swap(left, right);
   Rel out;
   std::vector<SortKey> order;
   if (request && ShouldMerge(left, right, *request)) {

@@ -4,6 +4,7 @@
 
 #include "writer-node/planner/column_estimates.h"
 #include "writer-node/planner/estimates.h"
+#include "writer-node/planner/fixed_groups.h"
 #include "writer-node/planner/plan_modify.h"
 #include "writer-node/planner/repeated.h"
 #include "writer-node/planner/requests.h"
@@ -78,11 +79,13 @@ Rel PlanSource(Planner& planner, const binder::From& from, const SortRequest* so
 Rel PlanOnce(Planner& planner, const binder::From& from, const std::vector<Conjunct*>& own,
              const SortRequest* sort) {
   if (from.kind == binder::FromKind::kTable) return planner.PlanTable(from, own, sort);
+  const FixedGroups fixed(planner, from, own);
   Rel rel = PlanSource(planner, from, sort);
   double rows = rel.node->rows;
   const binder::From* const item = &from;
-  for (const Conjunct* conjunct : own) rows *= ConditionShare(planner, {&item, 1}, *conjunct->expr);
-  rel = planner.AddFilter(std::move(rel), own);
+  for (const Conjunct* conjunct : fixed.rest())
+    rows *= ConditionShare(planner, {&item, 1}, *conjunct->expr);
+  rel = planner.AddFilter(std::move(rel), fixed.rest());
   rel.node->rows = std::max(1.0, rows);
   return rel;
 }
@@ -93,15 +96,16 @@ Rel PlanRepeatedly(Planner& planner, const binder::From& from, const std::vector
   std::set<int> ids;
   binder::DefinedColumns(from, &ids);
   const RepeatedConditions conditions = SplitByOuterColumns(planner, ids, own);
-  if (from.kind == binder::FromKind::kTable) {
-    if (conditions.keys.empty() || EstimateTable(planner, from, own).cost <
-                                       EstimateTable(planner, from, conditions.fixed).cost / 2) {
-      return PlanOnce(planner, from, own, sort);
-    }
-  } else if (!binder::OuterColumns(*planner.statement_, from).empty() ||
-             binder::CallsVolatile(*planner.statement_, from)) {
+  const bool table = from.kind == binder::FromKind::kTable;
+  const bool varies = table ? conditions.keys.empty()
+                            : !binder::OuterColumns(*planner.statement_, from).empty() ||
+                                  binder::CallsVolatile(*planner.statement_, from);
+  const auto has_index = [&] {
+    return EstimateItem(planner, from, own).cost <
+           EstimateItem(planner, from, conditions.fixed).cost / 2;
+  };
+  if (varies || (!conditions.keys.empty() && has_index()))
     return PlanOnce(planner, from, own, sort);
-  }
   Rel rel = PlanOnce(planner, from, conditions.fixed, nullptr);
   if (!conditions.keys.empty()) {
     AddHashIndex(planner, conditions.keys, &rel);

@@ -167,6 +167,9 @@ executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snaps
   context.work_mem = std::min(policy.memory_bytes, kWorkMemBytesMax);
   context.memory_max = std::min(policy.space.workspace->memory_limit() / 4, kStatementBytesMax);
   context.space = std::move(policy.space);
+  context.helpers = &manager_->resources().helpers();
+  context.helpers_max = std::min(context.helpers->threads(),
+                                 static_cast<size_t>(settings_.Int(SettingId::kHelpersMax)));
   context.extra_float_digits = static_cast<int>(settings_.Int(SettingId::kExtraFloatDigits));
   return context;
 }

@@ -83,6 +83,7 @@ enum class SettingId : uint8_t {
   kTransactionIsolation,
   kTransactionReadOnly,
   kWorkMem,
+  kHelpersMax,
   kWriter,
   kOther,
 };

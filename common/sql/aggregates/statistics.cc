@@ -79,6 +79,14 @@ class FloatMomentsState final : public AggregateState {
     return CheckRange(x_finite, y_finite);
   }
 
+  SqlResult<Datum> Save() override { return Store(); }
+
+  SqlStatus MergeSaved(const Datum& saved) override {
+    FloatMomentsState later(statistic_);
+    const bool valid = saved.kind() == DatumKind::kArray && later.Load(saved.array_value());
+    return valid ? Merge(later) : MalformedState();
+  }
+
   SqlResult<Datum> Finish() override {
     if (statistic_ == Statistic::kCount) return Datum::Int(static_cast<int64_t>(n_));
     const double degrees = IsOfSample(statistic_) ? n_ - 1 : n_;
@@ -93,7 +101,7 @@ class FloatMomentsState final : public AggregateState {
     const std::vector<double*> fields = Fields();
     if (array.rank() != 1 || array.elements.size() != fields.size()) return false;
     for (size_t i = 0; i < fields.size(); ++i) {
-      if (array.elements[i].is_null()) return false;
+      if (array.elements[i].kind() != DatumKind::kDouble) return false;
       *fields[i] = array.elements[i].double_value();
     }
     return true;
@@ -238,15 +246,17 @@ void AddSpread(std::string_view name, AggregateTable* table) {
     table->Add<ExactMomentsState, kStatistic>(name, {type}, kNumeric).partial = true;
   }
   for (const TypeOid type : {kFloat4, kFloat8}) {
-    table->Add<FloatMomentsState, kStatistic>(name, {type}, kFloat8);
+    table->Add<FloatMomentsState, kStatistic>(name, {type}, kFloat8).partial = true;
   }
 }
 
 template <Statistic kStatistic>
 void AddRegression(std::string_view name, AggregateTable* table) {
-  table->Add<FloatMomentsState, kStatistic>(
-      name, {oid::kFloat8, oid::kFloat8},
-      kStatistic == Statistic::kCount ? oid::kInt8 : oid::kFloat8);
+  table
+      ->Add<FloatMomentsState, kStatistic>(
+          name, {oid::kFloat8, oid::kFloat8},
+          kStatistic == Statistic::kCount ? oid::kInt8 : oid::kFloat8)
+      .partial = true;
 }
 
 }  // namespace
@@ -261,7 +271,7 @@ void RegisterMomentTransitions(RegistryBuilder* b) {
 
 void AddStatisticalAggregates(AggregateTable* table) {
   for (const TypeOid type : {oid::kFloat4, oid::kFloat8}) {
-    table->Add<FloatMomentsState, Statistic::kMean>("avg", {type}, oid::kFloat8);
+    table->Add<FloatMomentsState, Statistic::kMean>("avg", {type}, oid::kFloat8).partial = true;
   }
   AddSpread<Statistic::kVarPop>("var_pop", table);
   AddSpread<Statistic::kVarSamp>("var_samp", table);

@@ -109,6 +109,9 @@ class FloatSumState final : public AggregateState {
   SqlStatus Merge(const AggregateState& later) override {
     return Add(&SameState(this, later).sum_);
   }
+  SqlStatus MergeSaved(const Datum& saved) override {
+    return saved.is_null() || saved.kind() == DatumKind::kDouble ? Add(&saved) : MalformedState();
+  }
   SqlResult<Datum> Finish() override { return sum_; }
 
  private:
@@ -159,7 +162,7 @@ SqlResult<const Datum*> SavedSums(const Datum& saved, size_t numerics) {
       return fields.data();
     }
   }
-  return InternalError("the saved state of an aggregate is malformed");
+  return MalformedState();
 }
 
 void AddSummingAggregates(AggregateTable* table) {
@@ -173,8 +176,8 @@ void AddSummingAggregates(AggregateTable* table) {
   for (const TypeOid type : {kInt2, kInt4, kInt8, kNumeric}) {
     table->Add<ExactSumState, SumResult::kAverage>("avg", {type}, kNumeric).partial = true;
   }
-  table->Add<FloatSumState, true>("sum", {kFloat4}, kFloat4);
-  table->Add<FloatSumState, false>("sum", {kFloat8}, kFloat8);
+  table->Add<FloatSumState, true>("sum", {kFloat4}, kFloat4).partial = true;
+  table->Add<FloatSumState, false>("sum", {kFloat8}, kFloat8).partial = true;
   table->Add<OperatorSumState, false>("sum", {kMoney}, kMoney);
   table->Add<OperatorSumState, false>("sum", {kInterval}, kInterval);
   table->Add<OperatorSumState, true>("avg", {kInterval}, kInterval);

@@ -64,4 +64,8 @@ SqlResult<const Datum*> SavedSums(const Datum& saved, size_t numerics);
 SqlResult<Datum> ApplyBuiltinOperator(std::string_view op, TypeOid left_type, const Datum& left,
                                       TypeOid right_type, const Datum& right);
 
+inline SqlStatus MalformedState() {
+  return InternalError("the saved state of an aggregate is malformed");
+}
+
 }  // namespace borealis::sql

@@ -281,7 +281,7 @@ TABLE_CHANGES = {
         "{DROP INDEX i|REINDEX INDEX i|REINDEX TABLE t|ALTER INDEX i RENAME TO j}", needs="index"
     ),
     "index concurrently": family(
-        "{CREATE {|UNIQUE }INDEX CONCURRENTLY j ON t (a)|DROP INDEX CONCURRENTLY i|REINDEX INDEX CONCURRENTLY i}",
+        "{CREATE {|UNIQUE }INDEX CONCURRENTLY j ON t (a) INCLUDE (b)|DROP INDEX CONCURRENTLY i|REINDEX INDEX CONCURRENTLY i}",
         needs="index",
         place=Place.ALONE,
     ),

@@ -83,7 +83,7 @@ OBJECTS = {
         "CREATE TABLE spare (LIKE t INCLUDING GENERATED)",
         "INSERT INTO spare (id, a, b) VALUES (8, 1, 80)",
     ),
-    "index": define("CREATE INDEX i ON t {(a)|(b, a)|((a + b))|(a) WHERE b > 10}"),
+    "index": define("CREATE INDEX i ON t {(a) INCLUDE (b)|(b, a)|((a + b))|(a) WHERE b > 10}"),
     "view": define(
         "CREATE VIEW v AS SELECT id, a, b, ver FROM t{|| WHERE a + 0 < 8 WITH CHECK OPTION}",
         targets="v",

@@ -7,6 +7,7 @@
 
 #include "common/env/fair_share.h"
 #include "common/env/thread.h"
+#include "writer-node/executor/helpers.h"
 #include "writer-node/session/resources/tenants.h"
 
 namespace borealis::session {
@@ -16,11 +17,13 @@ class SharedResources {
  public:
   using SideThread = std::unique_ptr<env::WorkerPool>;
 
-  explicit SharedResources(size_t loops) : loops_(loops) {}
+  explicit SharedResources(size_t loops) : loops_(loops), helpers_(loops - 1) {}
 
   // Returns the number of loops, which is also the number of cores that a role's side threads get.
   size_t loops() const { return loops_; }
   Tenants& tenants() { return tenants_; }
+  // Returns the threads that let a statement use the cores of the other loops. Any thread.
+  executor::HelperPool& helpers() { return helpers_; }
 
   // Makes the calling fiber share its loop as one of the role's.
   void ShareLoop(catalog::Oid role);
@@ -38,6 +41,7 @@ class SharedResources {
 
   const size_t loops_;
   Tenants tenants_;
+  executor::HelperPool helpers_;
   std::map<const env::Loop*, std::shared_ptr<env::FairShare>> shares_;
   std::vector<SideThread> idle_threads_;
   env::WorkerPool disposer_{"dispose", 1, kGarbageQueueMax};
