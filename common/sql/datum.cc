@@ -1,6 +1,7 @@
 #include "common/sql/datum.h"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 
 #include "common/base/checksum.h"
@@ -271,10 +272,8 @@ uint64_t HashDatum(const Datum& d) {
 bool Identical(const Datum& a, const Datum& b) {
   if (a.kind() != b.kind()) return false;
   switch (a.kind()) {
-    case DatumKind::kDouble: {
-      const double x = a.double_value(), y = b.double_value();
-      return CompareDoubles(x, y) == 0 && std::signbit(x) == std::signbit(y);
-    }
+    case DatumKind::kDouble:
+      return std::bit_cast<uint64_t>(a.double_value()) == std::bit_cast<uint64_t>(b.double_value());
     case DatumKind::kNumeric:
       return a.encoded_numeric() == b.encoded_numeric();
     case DatumKind::kInterval:

@@ -1,9 +1,9 @@
 // Tries a plan that expects to stop early, and changes to another if it does not.
 //
-// The first plan's rows are held back until it has ended, so none is returned twice. Both plans
-// read at the statement's snapshot and have no effects. An operator that was left in the middle is
-// not used again: the first plan is built anew, and so are the subplans that it was running
-// (ExecState::RunSubplan). Nothing else is shared, as the statement has no WITH query.
+// The first plan's rows are held back until it is sure to be kept, so none is returned twice. Both
+// plans read at the statement's snapshot and have no effects. An operator that was left in the
+// middle is not used again: the first plan is built anew, and so are the subplans that it was
+// running (ExecState::RunSubplan). Nothing else is shared, as the statement has no WITH query.
 #include <algorithm>
 #include <utility>
 
@@ -19,57 +19,69 @@ class FallbackOp final : public Operator {
       : state_(state), node_(node), rows_(state) {}
 
   SqlStatus Open() override {
-    if (failures_ <= successes_ + kFailuresAheadMax) {
+    if (openings_to_skip_ > 0) {
+      --openings_to_skip_;
+    } else {
       SqlStatus status = TryFirst();
       fell_back_ = status.sqlstate() == kOverBudget;
-      ++(fell_back_ ? failures_ : successes_);
-      if (!fell_back_) return status;
+      if (!fell_back_) {
+        failures_in_a_row_ = 0;
+        return status;
+      }
+      // A node that is opened for each outer row tries less often while its tries fail.
+      openings_to_skip_ = failures_in_a_row_++ / 2;
     }
     if (second_ == nullptr) second_ = Build(state_, *node_.second);
     return second_->Open();
   }
 
   SqlResult<bool> Next(Row* row) override {
-    return fell_back_ ? second_->Next(row) : rows_.Next(row);
+    if (fell_back_) return second_->Next(row);
+    SQL_ASSIGN_OR_RETURN(const bool held, rows_.Next(row));
+    if (held || first_ended_) return held;
+    return first_->Next(row);
   }
   // Parents ask after Open(), when the plan has been chosen.
   bool YieldsBatches() const override { return fell_back_ && second_->YieldsBatches(); }
   SqlResult<sql::RowBatch> NextBatch() override { return second_->NextBatch(); }
 
  private:
-  // A node that is opened for each outer row stops trying if most of its tries fail.
-  static constexpr size_t kFailuresAheadMax = 3;
-
   SqlStatus TryFirst() {
+    // Operators keep their memory from one opening to the next, and do not release it at their end.
+    const size_t others = state_->memory_used() - std::min(state_->memory_used(), first_bytes_);
     rows_.Clear();
-    const size_t memory_before = state_->memory_used();
     const double outer_max = state_->read_cost_max;
     state_->read_cost_max = std::min(outer_max, state_->read_cost + node_.budget);
     SqlStatus status = RunFirst();
     state_->read_cost_max = outer_max;
+    if (!status.ok()) rows_.Clear();
+    first_bytes_ = std::max(state_->memory_used(), others) - others;
     if (status.ok()) return status;
-    rows_.Clear();
     first_ = nullptr;
-    state_->Release(std::max(state_->memory_used(), memory_before) - memory_before);
+    state_->Release(std::exchange(first_bytes_, 0));
     return status;
   }
 
   SqlStatus RunFirst() {
     if (first_ == nullptr) first_ = Build(state_, *node_.first);
     SQL_RETURN_IF_ERROR(first_->Open());
-    for (Row row;;) {
+    Row row;
+    for (size_t held = 0; held < node_.wanted_rows; ++held) {
       SQL_ASSIGN_OR_RETURN(const bool more, first_->Next(&row));
-      if (!more) return {};
+      first_ended_ = !more;
+      if (first_ended_) break;
       SQL_RETURN_IF_ERROR(rows_.Push(row));
     }
+    return {};
   }
 
   ExecState* const state_;
   const planner::Fallback& node_;
   OperatorPtr first_, second_;  // built when they are needed
   RowQueue rows_;               // of the first
-  bool fell_back_ = false;
-  size_t successes_ = 0, failures_ = 0;
+  size_t first_bytes_ = 0;      // charged for it and for those
+  bool first_ended_ = false, fell_back_ = false;
+  size_t failures_in_a_row_ = 0, openings_to_skip_ = 0;
 };
 
 }  // namespace

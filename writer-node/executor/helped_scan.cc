@@ -15,6 +15,8 @@ namespace {
 
 constexpr double kHelpedScanRowsMin = 50'000;
 constexpr size_t kScanJobRows = 16384, kScanJobBytes = 2u << 20;
+// A join can multiply the rows of a job, which must not keep a helper from other statements.
+constexpr size_t kScanJobStepsMax = 4 * kScanJobRows;
 // The tables of joins are copied, which has to cost little beside the scan.
 constexpr double kCopiedRowsShareMax = 0.1;
 // The statement's own thread takes in each record. A job pays only if it has read so many rows for
@@ -23,8 +25,9 @@ constexpr size_t kRowsPerReturnedRow = 2, kRowsPerReturnedGroup = 8;
 
 struct ScanJob final : HelperJob {
   bool Run() override {
-    fragment::Runner runner(fragment, fragment::RowTypes::kKnown,
-                            [] { return !sql::CheckRoomFor(0).ok(); });
+    fragment::Runner runner(fragment, fragment::RowTypes::kKnown, [this] {
+      return ++steps > kScanJobStepsMax || !sql::CheckRoomFor(0).ok();
+    });
     std::vector<ByteView> values;
     for (const txn::BorrowedPage& page : pages) {
       values.resize(page.rows.size());
@@ -39,6 +42,7 @@ struct ScanJob final : HelperJob {
   std::shared_ptr<const fragment::Fragment> fragment;
   std::deque<txn::BorrowedPage> pages;
   size_t rows = 0;
+  size_t steps = 0;  // of the runner
   Bytes records;
 };
 
@@ -67,6 +71,7 @@ class HelpedScan final : public PartSource {
       SQL_ASSIGN_OR_RETURN(const HelperQueue::Taken taken, jobs_.Take());
       const auto job = std::static_pointer_cast<ScanJob>(taken.job);
       if (taken.done) return TakeResult(job, part);
+      if (job->steps > kScanJobStepsMax) jobs_max_ = 0;
       own_pages_ = std::move(job->pages);
     }
     part->records = std::move(own_pages_.front());

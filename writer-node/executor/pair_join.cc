@@ -123,6 +123,7 @@ SqlResult<bool> PairJoin::Advance(bool many) {
     pairs_.clear();
     SQL_ASSIGN_OR_RETURN(const size_t complete,
                          FindPairs(left_position_, many ? sql::kBatchRowsMax : 1, &pairs_));
+    state_->read_cost += static_cast<double>(pairs_.size());
     if (!yields_left_only()) {
       if (join_.condition != nullptr) SQL_RETURN_IF_ERROR(KeepPassingPairs(many));
       OnMatches(pairs_);

@@ -89,8 +89,8 @@ class ExecState : public sql::SubplanRunner {
   txn::RestartScope* restart_scope = nullptr;  // null for what cannot run again
   // The running operator may compute without the loop lock (parallel_operators.h).
   bool parallel = false;
-  // What reads of tables have cost so far, in the planner's units. Beyond the limit, CheckCancel()
-  // fails, which ends the first plan of a Fallback.
+  // What reads of tables and the pairs of joins have cost so far, in the planner's units. Beyond
+  // the limit, CheckCancel() fails, which ends the first plan of a Fallback.
   double read_cost = 0;
   double read_cost_max = std::numeric_limits<double>::infinity();
   // The point get whose keys were locked before it is opened: they are in the access list already.

@@ -123,7 +123,7 @@ std::optional<Rel> PlanExtremes(Planner& planner, const binder::Query& query,
     const auto all_rows = [&] {
       return KeepColumns(planner, PlanProduct(planner, input, nullptr), columns);
     };
-    AddFallback(planner, all_rows, nullptr, &rel);
+    AddFallback(planner, all_rows, nullptr, static_cast<double>(extremes.size()), &rel);
   }
   return rel;
 }

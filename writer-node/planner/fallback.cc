@@ -71,7 +71,7 @@ bool IsSafer(const Planner& planner, double second_cost, double cost_at_risk) {
 }
 
 void AddFallback(Planner& planner, const std::function<Rel()>& plan_second, const SortRequest* sort,
-                 Rel* first) {
+                 double wanted_rows, Rel* first) {
   ++planner.fallbacks_;
   Rel second = plan_second();
   const bool sorted = sort != nullptr && !sort->any_order && Planner::Satisfies(*first, *sort) &&
@@ -84,6 +84,7 @@ void AddFallback(Planner& planner, const std::function<Rel()>& plan_second, cons
   node->startup_cost = node->cost = first->node->cost;
   node->budget =
       std::max({LeastBudget(planner), second.node->cost / 2, node->cost * kBudgetPerExpectedCost});
+  node->wanted_rows = static_cast<size_t>(wanted_rows);
   node->first = std::move(first->node);
   node->second = std::move(second.node);
   first->node = std::move(node);

@@ -23,6 +23,6 @@ bool IsSafer(const Planner& planner, double second_cost, double cost_at_risk);
 // Puts a Fallback node above the relation. `plan_second` has to yield the same columns. The result
 // has the order of `sort`, which may be null, if both plans have it.
 void AddFallback(Planner& planner, const std::function<Rel()>& plan_second, const SortRequest* sort,
-                 Rel* first);
+                 double wanted_rows, Rel* first);
 
 }  // namespace borealis::planner

@@ -30,6 +30,7 @@ const sql::Expr* GroupKeyBehind(const Planner& planner, const binder::From& from
 FixedGroups::FixedGroups(Planner& planner, const binder::From& from,
                          const std::vector<Conjunct*>& conjuncts)
     : planner_(planner), query_(from.query.get()) {
+  if (query_ != nullptr) Simplify(planner.statement_, from.query.get());
   for (Conjunct* conjunct : conjuncts) {
     const sql::Expr& condition = *conjunct->expr;
     const bool plain =

@@ -86,12 +86,14 @@ struct WorkTableScan final : PlanNode {
 };
 
 // Two plans of the same few rows. `first` is quick if it finds them early, and slow otherwise. If
-// its reads come to cost more than `budget` before its end, the rows are those of `second`.
+// its reads come to cost more than `budget` before it has ended or found `wanted_rows`, the rows
+// are those of `second`.
 struct Fallback final : PlanNode {
   Fallback() : PlanNode(NodeKind::kFallback) {}
   PlanPtr first;
   PlanPtr second;
   double budget = 0;
+  size_t wanted_rows = 1;
 };
 
 // The child's rows whose `keys` equal `probes`; a NULL equals nothing. The child reads no internal

@@ -349,7 +349,7 @@ void GuardEarlyStop(Planner& planner, const binder::Query& query, const SortRequ
     return QueryFinisher(planner, query, outputs, PlanBody(planner, query, whole))
         .Finish(trim, outer);
   };
-  AddFallback(planner, plan_second, outer, rel);
+  AddFallback(planner, plan_second, outer, outputs.wanted_rows, rel);
 }
 
 }  // namespace
