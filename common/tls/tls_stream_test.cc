@@ -339,7 +339,7 @@ TEST_F(TlsStreamTest, HalfOpenHandshakesEndInTimeAndAreBounded) {
     const auto began = loop_.clock().Monotonic();
     EXPECT_TRUE(Wait([&] { return stats_.handshaking == 0; }));
     EXPECT_LT(loop_.clock().Monotonic() - began, seconds(2));
-    EXPECT_TRUE(refusals_.contains(Code::kDeadlineExceeded));
+    EXPECT_TRUE(Wait([&] { return refusals_.contains(Code::kDeadlineExceeded); }));
     // Each was closed by the server, and others get in again.
     char buffer[16];
     for (auto& stream : silent) {
