@@ -193,6 +193,7 @@ void Planner::FillAccess(const binder::From& from, TableAccess* access, PlanNode
   NoteAccess(from.table);
   access->table = from.table;
   access->alias = from.alias;
+  access->hides_rows = from.policy != nullptr;
   access->read_factor = ReadFactorOf(*this, *from.table);
   for (const binder::BoundColumn& column : from.columns) {
     access->needed.push_back(NeedsColumn(from, access->needed.size()));

@@ -182,6 +182,12 @@ class Explainer {
         {"Skipped Segments", {std::to_string(measured.skipped_segments)}});
   }
 
+  // An index condition comes before the policy, so the count would tell how many hidden rows match.
+  static bool HidesRows(const PlanNode& node) {
+    const auto* access = dynamic_cast<const TableAccess*>(&node);
+    return access != nullptr && access->hides_rows && node.kind != NodeKind::kTableScan;
+  }
+
   NodeProfile Measured(const PlanNode& node) const {
     const auto found = profile_.nodes.find(&node);
     return found == profile_.nodes.end() ? NodeProfile() : found->second;
@@ -190,7 +196,7 @@ class Explainer {
   // Returns what ANALYZE has counted for a node that reads a table, as totals over all loops.
   std::vector<std::pair<const char*, uint64_t>> Counts(const PlanNode& node, bool rows_read) const {
     std::vector<std::pair<const char*, uint64_t>> counts;
-    if (!options_.analyze) return counts;
+    if (!options_.analyze || HidesRows(node)) return counts;
     const NodeProfile measured = Measured(node);
     const bool reads = node.kind == NodeKind::kTableScan || node.kind == NodeKind::kIndexScan ||
                        node.kind == NodeKind::kPointGet || node.kind == NodeKind::kLookupJoin;

@@ -22,6 +22,7 @@ struct TableAccess {
   ExprPtr filter;            // over the table's row; may be null
   double scanned_rows = 0;   // of a scan: the expected number of rows in its ranges
   double read_factor = 1;    // by which reads are expected to cost more than in the buffer pool
+  bool hides_rows = false;   // by a policy or a security barrier, so EXPLAIN must not count them
   // SELECT ... FOR UPDATE and the target of UPDATE and DELETE: the rows that pass are locked (their
   // accesses recorded) by the node above that changes or locks them; nothing for the scan to do.
 
