@@ -285,6 +285,13 @@ bool UsesOneIndex(const IndexPath& path) {
 
 AccessChoice ChooseAccess(Planner& planner, const binder::From& from,
                           const std::vector<Conjunct*>& conjuncts, const SortRequest* sort) {
+  // A table without statistics may be far larger than it seems, and would get no fallback.
+  SortRequest unguarded;
+  if (sort != nullptr && sort->guarded && !IsAnalyzed(planner, *from.table)) {
+    unguarded = *sort;
+    unguarded.guarded = false;
+    sort = &unguarded;
+  }
   return AccessChooser(planner, from, conjuncts, sort).Choose();
 }
 
