@@ -52,7 +52,7 @@ class FallbackOp final : public Operator {
     rows_.Clear();
     const double outer_max = state_->read_cost_max;
     state_->read_cost_max = std::min(outer_max, state_->read_cost + node_.budget);
-    SqlStatus status = RunFirst();
+    SqlStatus status = RunFirst(outer_max);
     state_->read_cost_max = outer_max;
     if (!status.ok()) rows_.Clear();
     first_bytes_ = std::max(state_->memory_used(), others) - others;
@@ -62,7 +62,7 @@ class FallbackOp final : public Operator {
     return status;
   }
 
-  SqlStatus RunFirst() {
+  SqlStatus RunFirst(double outer_max) {
     if (first_ == nullptr) first_ = Build(state_, *node_.first);
     SQL_RETURN_IF_ERROR(first_->Open());
     Row row;
@@ -71,6 +71,9 @@ class FallbackOp final : public Operator {
       first_ended_ = !more;
       if (first_ended_) break;
       SQL_RETURN_IF_ERROR(rows_.Push(row));
+      // Each row earns more budget, so that a plan is not dropped just before its end.
+      const double earned = node_.budget / static_cast<double>(node_.wanted_rows);
+      state_->read_cost_max = std::min(outer_max, state_->read_cost_max + earned);
     }
     return {};
   }

@@ -13,6 +13,7 @@ namespace {
 
 constexpr size_t kSliceRowsMin = 2048, kSliceRowsMax = 65536;
 constexpr size_t kRunRows = 256;
+constexpr double kSortedRowCost = 10;  // in the planner's units
 
 // What is moved while rows are sorted.
 struct SortEntry {
@@ -144,6 +145,7 @@ SqlResult<size_t> SortWithHelpers(const ExecContext& context, const sql::PaceChe
 SqlStatus SortRows(ExecState* state, const RowLess& less, std::vector<Row>* rows) {
   const size_t size = rows->size();
   if (size < 2) return {};
+  state->read_cost += kSortedRowCost * static_cast<double>(size);
   const sql::PaceCheck check = [state] { return state->CheckCancelNow(); };
   SQL_ASSIGN_OR_RETURN(std::vector<SortEntry> entries, EntriesOf(state, less, rows));
   size_t run = 1;

@@ -103,8 +103,9 @@ class IndexScanOp final : public Operator {
       : state_(state), node_(node), reader_(state, node, &node) {
     AddConditions(node);
     for (const planner::IndexRange& alternative : node.alternatives) AddConditions(alternative);
-    // With several parts, a row is tested once it is known to be new.
-    const sql::Expr* filter = parts_.size() == 1 ? node.filter.get() : nullptr;
+    // With several parts, a filter that must not run twice waits until a row is known to be new.
+    tests_late_ = parts_.size() > 1 && node.filter != nullptr && !sql::IsRepeatable(*node.filter);
+    const sql::Expr* filter = tests_late_ ? nullptr : node.filter.get();
     for (Part& part : parts_) {
       part.scan = std::make_unique<RangeScan>(node, &reader_, part.index, node.index_only, filter);
     }
@@ -143,6 +144,7 @@ class IndexScanOp final : public Operator {
       const auto [key, first] = seen_.insert(reader_.codec().PrimaryKey(row->data()));
       if (!first) continue;
       SQL_RETURN_IF_ERROR(Charge(2 * sizeof(Bytes) + key->size()));
+      if (!tests_late_) return true;
       SQL_ASSIGN_OR_RETURN(const bool passes, state_->Passes(node_.filter, *row));
       if (passes) return true;
     }
@@ -182,6 +184,7 @@ class IndexScanOp final : public Operator {
   const planner::IndexScan& node_;
   RowReader reader_;
   std::vector<Part> parts_;
+  bool tests_late_ = false;
   size_t current_ = 0;
   std::unordered_set<Bytes> seen_;  // the keys of the rows so far, if there are several parts
   size_t charged_ = 0;
