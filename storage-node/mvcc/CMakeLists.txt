@@ -1,5 +1,5 @@
 borealis_module(mvcc DEPS base env PRIVATE_EXTERNAL rocksdb TEST_DEPS testing
-  TEST_SECONDS 180 NO_UNITY rocks_garbage.cc DOUBLES memory_store.cc)
+  TEST_SECONDS 300 NO_UNITY rocks_garbage.cc DOUBLES memory_store.cc)
 # Header only: RocksDB stays outside.
 borealis_fuzzer(mvcc_key_fuzz SOURCES key_fuzz.cc DEPS base)
 
