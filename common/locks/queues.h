@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "common/wire/lock_messages.h"
@@ -37,6 +38,8 @@ struct Owner {
   uint64_t number = 0;
   friend auto operator<=>(const Owner&, const Owner&) = default;  // NOLINT(*-nullptr)
 };
+
+bool HasRowOf(std::span<const LockItem> items, TableId table);
 
 class Queues {
  public:
@@ -60,6 +63,8 @@ class Queues {
   void ReleaseAll(const Owner& owner);
   // Forgets the table's row locks. Requires that nobody waits for one.
   void DropRows(TableId table);
+  // Does the same for one key.
+  void DropKey(ByteView key);
 
   // Grants what the calls since the last one have made possible, and returns whose wait has ended.
   std::vector<Owner> Serve();

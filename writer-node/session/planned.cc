@@ -163,6 +163,7 @@ executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snaps
   context.params = params;
   context.virtual_tables = &virtual_tables_;
   context.auto_commit = auto_commit;
+  context.may_share_commit = auto_commit && may_share_commit_;
   SpillPolicy policy = Spilling();
   context.work_mem = std::min(policy.memory_bytes, kWorkMemBytesMax);
   context.memory_max = std::min(policy.space.workspace->memory_limit() / 4, kStatementBytesMax);

@@ -15,6 +15,8 @@ namespace {
 // first, and whoever has lost most waits least.
 constexpr int kGrowingTurns = 6;
 constexpr env::Duration kRetryTimeMax = std::chrono::seconds(5);
+// With no more output than this waiting, a small answer does not fill the connection's buffer.
+constexpr size_t kSharedOutputBytesMax = 16u << 10;
 
 env::Duration PauseCap(int attempt) {
   const int exponent = attempt < kGrowingTurns ? attempt : 2 * kGrowingTurns - 1 - attempt;
@@ -76,6 +78,8 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
   env::MonotonicTime began = statement_.began();
   for (int attempt = 0;; ++attempt) {
     *outcome = {};
+    may_share_commit_ =
+        attempt == 0 && mark < kSharedOutputBytesMax && settings_.Int(SettingId::kRetriesMax) > 0;
     SQL_RETURN_IF_ERROR(block_.StartImplicit());
     HistorySession::FollowSetting(*this);
     SqlStatus status = work(outcome);

@@ -20,7 +20,7 @@
 
 namespace borealis::txn {
 
-// Row locks of one table that go to the leader together.
+// Row locks that are asked for together.
 struct RowLockBatch {
   std::vector<wire::LockItem> items;
   std::vector<Savepoint> positions;  // parallel to the items
@@ -38,9 +38,12 @@ class Locker {
   Locker& operator=(const Locker&) = delete;
 
   // Blocks until the request is answered. Fails with kCancelled, with kDeadlineExceeded after
-  // lock_timeout, and with kUnavailable after quorum_wait without a leader.
+  // lock_timeout, and with kUnavailable after quorum_wait without a leader. Unless the answer comes
+  // at once, `meanwhile` runs first, and may block or fail.
   Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
-                                Version snapshot);
+                                Version snapshot, const std::function<Status()>& meanwhile);
+  // Makes the Ask() under way fail with kConflict, unless it has its answer.
+  void Interrupt();
   void Cancel();
   void BeginStatement(bool nested);
 
@@ -148,6 +151,7 @@ class Locker {
   Version committed_;
   bool complete_ = true;  // every row that was accessed has a lock of its own
   bool cancelled_ = false;
+  bool interrupted_ = false;
   bool waits_locally_ = false;
   env::FiberEvent* wakeup_ = nullptr;  // while it waits
   env::Duration waited_{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/env/give_way.h"
+#include "writer-node/txn/commit_sharing.h"
 #include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
@@ -11,6 +12,8 @@
 namespace borealis::txn {
 namespace {
 
+using storage_client::WaitCause;
+using storage_client::WaitTimes;
 using wire::LockKind;
 using wire::LockOutcome;
 using wire::LockPolicy;
@@ -49,6 +52,19 @@ Result<bool> ChangedBeforeItsLock(const WriteBuffer& buffer, buffer_pool::Reader
   return before != after;
 }
 
+// An answer does not say whether the request was queued. That shows in a row that has changed, or
+// in the time that it took.
+void BookWait(WaitTimes::Scope* wait, const wire::LockItem* only_item,
+              const Result<locks::LockAnswer>& answer, HotRows* hot_rows) {
+  constexpr env::Duration kTripMax = std::chrono::milliseconds(100);
+  const bool granted = answer.ok() && answer->outcome == LockOutcome::kGranted;
+  const bool changed = granted && !answer->items.empty();
+  const env::Duration time = wait->elapsed();
+  if (answer.ok() && !changed && time < kTripMax) return wait->set_cause(WaitCause::kLockRequest);
+  const wire::LockItem* const item = changed ? answer->items.data() : only_item;
+  if (item != nullptr && wire::IsRowLock(item->kind)) hot_rows->Add(item->key, {1, time});
+}
+
 }  // namespace
 
 Locker* Txn::locker() {
@@ -74,6 +90,10 @@ bool Txn::waits_for_lock() const {
   return locker_ != nullptr && (locker_->waiting() || locker_->waits_locally());
 }
 
+bool Txn::LocksAtLeader(TableId table) const {
+  return waits() && !storage()->lock_client()->GrantsRowsOf(table);
+}
+
 Status Txn::StaleStatement() {
   conflict_.reset();
   return Fail(FailureKind::kStaleStatement, Code::kConflict, kConcurrentUpdate);
@@ -83,7 +103,25 @@ Status Txn::StaleStatement() {
 Result<locks::LockAnswer> Txn::Ask(std::vector<wire::LockItem> items, LockPolicy policy,
                                    Version snapshot) {
   const wire::LockItem first = items[0];
-  Result<locks::LockAnswer> answer = locker_->Ask(std::move(items), policy, snapshot);
+  const bool alone = items.size() == 1;
+  const bool was_guest = sharing_ != nullptr && sharing_->is_guest();
+  std::optional<WaitTimes::Scope> wait;
+  const auto meanwhile = [&] {
+    RETURN_IF_ERROR(TakeConfirmingRound());
+    wait.emplace(storage()->wait_times(), WaitCause::kLockHolder);
+    if (sharing_ != nullptr && alone && first.kind == LockKind::kNoKeyUpdate && InRestartScope()) {
+      sharing_->BeginWait(first.key);
+    }
+    return Status::Ok();
+  };
+  Result<locks::LockAnswer> answer =
+      locker_->Ask(std::move(items), policy, snapshot, std::cref(meanwhile));
+  if (wait) BookWait(&*wait, alone ? &first : nullptr, answer, &manager_->hot_rows_);
+  if (sharing_ != nullptr) {
+    sharing_->EndWait();
+    if (answer.code() == Code::kConflict) return StaleStatement();  // it runs again as a guest
+    if (!was_guest) sharing_->Leave();
+  }
   if (answer.code() == Code::kCancelled) {
     return Fail(FailureKind::kCancelled, Code::kCancelled, answer.status().message());
   }
@@ -239,7 +277,8 @@ Result<bool> Txn::LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy po
                                     bool protect) {
   RETURN_IF_ERROR(LockTableOf(key, LockKind::kRowShare));
   const auto kind = static_cast<LockKind>(mode);
-  const bool needed = locker_->NeedsRow(key, kind, protect);
+  const bool needed = (sharing_ == nullptr || !sharing_->Covers(key, mode)) &&
+                      locker_->NeedsRow(key, kind, protect);
   if (needed && policy == WaitPolicy::kWait) {
     locker_->Queue({Bytes(key), kind}, buffer_->position(), InRestartScope() ? scopes_.newest : 0,
                    has_snapshot() ? snapshot_ : Version());
