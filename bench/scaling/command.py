@@ -13,8 +13,10 @@ from comparison.command import PROGRAMS, commit, hardware
 from comparison.settings import ROOT, Settings
 from comparison.system import BenchError, run
 
-from . import model
+from . import leader, model
 from .workloads import WORKLOADS
+
+COMMITS = "borealis-bench-commits"
 
 
 def positive(text: str) -> int:
@@ -45,6 +47,9 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     add("--only", nargs="+", choices=list(WORKLOADS), default=list(WORKLOADS))
     add("--writers", type=int, nargs="+", choices=range(1, 10), default=[1, 8], metavar="N")
     add("--cores", type=quota, nargs="+", default=[0.08], help="each server's quota; 0 for none")
+
+    add = commands.add_parser("leader", parents=[shared], help=leader.__doc__).add_argument
+    add("--writers", type=int, choices=range(1, 33), default=16, metavar="N")
     return parser.parse_args(arguments)
 
 
@@ -53,7 +58,7 @@ def main(arguments: Sequence[str]) -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     run([ROOT / "scripts" / "deps", "--only", "postgresql-15"])
     if not args.build_dir:
-        subprocess.run([ROOT / "scripts" / "build", *PROGRAMS], check=True)
+        subprocess.run([ROOT / "scripts" / "build", *PROGRAMS, COMMITS], check=True)
     with tempfile.TemporaryDirectory(prefix="borealis-bench-", dir="/var/tmp") as scratch:
         settings = Settings(
             build=(args.build_dir or ROOT / "build" / "dev").absolute(),
@@ -65,10 +70,11 @@ def main(arguments: Sequence[str]) -> int:
             percent=1,
             members=args.members,
         )
-        system = Borealis(settings, max(args.writers))
+        is_model = args.command == "model"
+        system = Borealis(settings, max(args.writers) if is_model else 1)
         try:
             system.start()
-            print(model.measure(system, settings, args))
+            print((model.measure if is_model else leader.measure)(system, settings, args))
         except BenchError as error:
             print(f"scripts/bench-scaling: {error}\n{system.troubles()}", file=sys.stderr)
             return 1

@@ -18,11 +18,13 @@ WRITER_COUNTS = {
 LEADER_COUNTS = {"leader frames": "borealis_storage_frames_received_total"}
 
 
-def cpu_seconds(pid: int) -> float:
+def cpu_seconds(pid: int, thread_name: str = "") -> float:
     """Returns the CPU time of the living threads. Clock ticks are too coarse under a quota."""
     nanoseconds = 0
     for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if thread_name and (thread / "comm").read_text().strip() != thread_name:
+                continue
             nanoseconds += int((thread / "schedstat").read_text().split()[0])
     return nanoseconds / 1e9
 
