@@ -44,6 +44,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     commands = parser.add_subparsers(dest="command", required=True)
 
     add = commands.add_parser("model", parents=[shared], help=model.__doc__).add_argument
+    add("--rounds", type=positive, default=3)
     add("--only", nargs="+", choices=list(WORKLOADS), default=list(WORKLOADS))
     add("--writers", type=int, nargs="+", choices=range(1, 10), default=[1, 8], metavar="N")
     add("--cores", type=quota, nargs="+", default=[0.08], help="each server's quota; 0 for none")

@@ -2,6 +2,8 @@
 
 import argparse
 import contextlib
+import itertools
+import statistics
 import sys
 import threading
 
@@ -15,8 +17,15 @@ from . import quotas
 from .usage import Meter
 from .workloads import WORKLOADS, Workload
 
+# Transactions of each writer: until its pool is warm and its ranges are found, and until new
+# connections have settled on their plans.
+FIRST_WARM_UP, WARM_UP = 2000, 500
+Case = tuple[str, float, int, int]  # workload, quota, writers, percent shared
 
-def sample(workload: Workload, writers: int, shared: int, cores: float) -> dict[str, float]:
+
+def sample(
+    workload: Workload, writers: int, shared: int, cores: float, warm_up_transactions: int
+) -> dict[str, float]:
     """Logs in and warms up without the quotas, and measures from a second after they are set."""
     system, settings = workload.system, workload.settings
     before = system.integers(workload.total)[0]
@@ -25,12 +34,13 @@ def sample(workload: Workload, writers: int, shared: int, cores: float) -> dict[
         for generator in generators:
             generator.start()
             cleanup.callback(generator.close)
-            seconds_max = settings.warm_up + settings.seconds + 2 * GRACE_SECONDS
+            seconds_max = settings.warm_up + settings.seconds + 4 * GRACE_SECONDS
             watchdog = threading.Timer(seconds_max, generator.process.kill)
             watchdog.start()
             cleanup.callback(watchdog.cancel)
         warm = max(each.read_until(1).seconds for each in generators) + settings.warm_up
-        warm = max(each.read_until(warm).seconds for each in generators)
+        while sum(each.read_until(warm).done for each in generators) < warm_up_transactions:
+            warm += 1
         with quotas.limited(list(meter.pids.values()), cores):
             starts = [each.read_until(warm + 2) for each in generators]
             meter.restart()
@@ -49,30 +59,28 @@ def sample(workload: Workload, writers: int, shared: int, cores: float) -> dict[
 
 
 def measure(system: Borealis, settings: Settings, args: argparse.Namespace) -> str:
-    """Starts with the most writers and stops them in steps, since an idle one still costs."""
-    running = max(args.writers)
-    workloads = {name: WORKLOADS[name](system, settings, args.clients) for name in args.only}
-    for workload in workloads.values():
-        workload.load(running)
-    samples = {}
-    for writers in sorted(set(args.writers), reverse=True):
-        for writer in range(writers, running):
-            system.cluster.cluster("kill", "writer", writer + 1)
-        running = writers
-        for name, workload in workloads.items():
+    """The cases of a workload take turns, since the machine's speed drifts."""
+    samples: dict[Case, list[dict[str, float]]] = {}
+    for name in dict.fromkeys(args.only):
+        workload = WORKLOADS[name](system, settings, args.clients)
+        workload.load(max(args.writers))
+        sample(workload, max(args.writers), 0, 0, FIRST_WARM_UP * max(args.writers))
+        for _, cores, writers in itertools.product(range(args.rounds), args.cores, args.writers):
             for shared in args.shared if writers > 1 and name != "hot-row" else [0]:
-                for cores in args.cores:
-                    key = name, cores, writers, shared
-                    samples[key] = sample(workload, writers, shared, cores)
-                    print(key, f"{samples[key]['per s']:.0f} a second", file=sys.stderr)
-    for workload in workloads.values():
+                found = sample(workload, writers, shared, cores, WARM_UP * writers)
+                samples.setdefault((name, cores, writers, shared), []).append(found)
+                print(name, cores, writers, shared, f"{found['per s']:.0f}/s", file=sys.stderr)
         workload.check()
-    return table(samples)
+    return table({case: medians(rounds) for case, rounds in samples.items()})
 
 
-def table(samples: dict[tuple[str, float, int, int], dict[str, float]]) -> str:
+def medians(rounds: list[dict[str, float]]) -> dict[str, float]:
+    return {name: statistics.median(each[name] for each in rounds) for name in rounds[0]}
+
+
+def table(samples: dict[Case, dict[str, float]]) -> str:
     lines = []
-    for (name, cores, writers, shared), found in sorted(samples.items()):
+    for (name, cores, writers, shared), found in samples.items():
         alone = samples.get((name, cores, 1, 0), {}).get("per s")
         rate, *others = found.values()
         cells = [name, f"{cores:g}", str(writers), f"{shared}%"]

@@ -33,7 +33,7 @@ class Meter:
     """Measures the members and the first `writers` writers, from its construction to `read`."""
 
     def __init__(self, system: Borealis, writers: int) -> None:
-        self.cluster, self.writers, self.roles = system.cluster, writers, system.roles()
+        self.system, self.cluster, self.writers = system, system.cluster, writers
         self.pids = {
             name: pid
             for name, pid in system.processes().items()
@@ -42,6 +42,7 @@ class Meter:
         self.restart()
 
     def restart(self) -> None:
+        self.roles = self.system.roles()
         self.counts_before, self.cpu_before = self.counts(), self.cpu()
 
     def counts(self) -> dict[str, float]:

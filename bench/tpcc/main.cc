@@ -117,8 +117,10 @@ Status Main(const Flags& flags) {
   std::vector<std::unique_ptr<Terminal>> terminals;
   for (int i = 0; i < *flags.terminals; ++i) {
     // Without --home the terminals of a warehouse go to different servers.
-    const int turn = *flags.home ? 0 : i / scale.warehouses, warehouse = i % scale.warehouses + 1;
-    const size_t server = static_cast<size_t>(turn + warehouse) % uris.size();
+    const int turn = i / scale.warehouses, warehouse = i % scale.warehouses + 1;
+    const size_t home =
+        static_cast<size_t>(warehouse - 1) * uris.size() / static_cast<size_t>(scale.warehouses);
+    const size_t server = *flags.home ? home : static_cast<size_t>(turn + warehouse) % uris.size();
     ASSIGN_OR_RETURN(auto session, sql_client::PreparedSession::Open(uris[server]));
     terminals.push_back(std::make_unique<Terminal>(std::move(session), scale, warehouse, &totals));
     RETURN_IF_ERROR(terminals.back()->Prepare());

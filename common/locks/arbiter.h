@@ -62,6 +62,9 @@ class Arbiter {
  private:
   // A wait that has lasted so long stays at the arbiter, because it may be part of a deadlock.
   static constexpr Milliseconds kShortWait{100};
+  // A transaction with so many row locks may change further rows without one. The writer of a span
+  // would not hear of those, so its tables have no spans.
+  static constexpr size_t kBulkLocks = 1024;
 
   struct Writer {
     uint64_t epoch = 0;
@@ -140,7 +143,9 @@ class Arbiter {
   void OnSpanMessage(Incarnation from, const wire::LockMessage& message, Table* table);
   static Spans<DelegatedSpan>::iterator EndSpan(Table* table, Spans<DelegatedSpan>::iterator span);
   void TickSpans();
-  bool HasBulkLocks(TableId id) const;
+  bool HasRangeLock(TableId id) const;
+  void RecallSpans(TableId id, Table* table);
+  void KeepLoansFor(const wire::LockMessage& dropped);
   void DelegateSpans(TableId id, Table* table);
   void EndLoans(TableId id, Table* table);
   // arbiter_waits.cc

@@ -21,7 +21,7 @@ void Arbiter::Acquire(const Owner& owner, const wire::LockMessage& message) {
   if (rows) {
     // The request has crossed a delegation. The writer decides it again when that arrives.
     const auto is_own = [&](const LockItem& item) { return GrantorOf(item.key) == from; };
-    if (std::ranges::any_of(message.items, is_own)) return;
+    if (std::ranges::any_of(message.items, is_own)) return KeepLoansFor(message);
     NoteAsker(from, message.items);
   }
   requests_.emplace(owner, Request{.message = message, .since = now_, .arrival = ++counter_});
@@ -45,7 +45,8 @@ void Arbiter::NoteAsker(Incarnation writer, const std::vector<LockItem>& rows) {
     if (table.last_asker && table.last_asker != writer) table.delegable_at = now_ + kSilenceMax;
     table.last_asker = writer;
     table.asked_at = now_;
-    if (sampling_ && ++samples <= kSamplesOfRequestMax &&
+    if (rows.size() >= kBulkLocks && samples == 0) RecallSpans(wire::LockedTable(row.key), &table);
+    if (++samples <= kSamplesOfRequestMax && sampling_ &&
         FindSpan(table.spans, row.key) == table.spans.end()) {
       table.finder.Note(row.key, writer, now_);
     }

@@ -18,7 +18,6 @@ namespace {
 
 constexpr size_t kSpansOfTableMax = 4096;
 constexpr size_t kSamplesOfAllTablesMax = 1 << 18;
-constexpr size_t kBulkLocks = 4096;
 // A key that others ask for more often than this stays at the arbiter.
 constexpr Milliseconds kLoanMin{50};
 
@@ -38,14 +37,7 @@ Incarnation Arbiter::GrantorOf(ByteView key) const {
 bool Arbiter::NeedsLoan(Incarnation asker, const LockItem& item, Table* table) {
   const TableId id = wire::LockedTable(item.key);
   // A range lock stops only the requests that reach the arbiter.
-  if (IsRangeKey(item.key)) {
-    std::set<Incarnation> writers;
-    for (auto& [start, span] : table->spans) {
-      if (!std::exchange(span.recalled, true)) writers.insert(span.writer);
-    }
-    for (const Incarnation writer : writers)
-      Send(writer, {.type = Type::kRecallSpans, .table = id});
-  }
+  if (IsRangeKey(item.key)) RecallSpans(id, table);
   const auto span = FindSpan(table->spans, item.key);
   if (span == table->spans.end()) return false;
   const Incarnation writer = span->second.writer;
@@ -84,32 +76,54 @@ void Arbiter::OnSpanMessage(Incarnation from, const wire::LockMessage& message, 
   Unpark(table);
 }
 
+void Arbiter::RecallSpans(TableId id, Table* table) {
+  std::set<Incarnation> writers;
+  for (auto& [start, span] : table->spans) {
+    if (!std::exchange(span.recalled, true)) writers.insert(span.writer);
+  }
+  for (const Incarnation writer : writers) Send(writer, {.type = Type::kRecallSpans, .table = id});
+}
+
+// The writer will send the request again. Its lent keys stay until then, or on a slow link it could
+// cross the end of another loan each time.
+void Arbiter::KeepLoansFor(const wire::LockMessage& dropped) {
+  for (const LockItem& item : dropped.items) {
+    auto& loans = tables_[wire::LockedTable(item.key)].loans;
+    if (const auto loan = loans.find(item.key); loan != loans.end())
+      loan->second.until = now_ + kSilenceMax;
+  }
+}
+
 // A survey has brought all waits here, and they stay until it has listed them.
 void Arbiter::TickSpans() {
   if (!surveys_.empty()) return;
+  const std::set<TableId> bulk = queues_.TablesOfOwnersWith(kBulkLocks);
   size_t samples = 0;
   for (auto& [id, table] : tables_) {
-    if (!table.loans.empty()) EndLoans(id, &table);
-    if (table.finder.samples() > 0 && !table.delegate) DelegateSpans(id, &table);
+    if (table.delegate || (table.spans.empty() && table.finder.samples() == 0)) continue;
     samples += table.finder.samples();
+    if (bulk.contains(id) || HasRangeLock(id)) {
+      RecallSpans(id, &table);
+      continue;
+    }
+    if (!table.loans.empty()) EndLoans(id, &table);
+    DelegateSpans(id, &table);
   }
   sampling_ = log_->level() >= wire::kLevel3 && samples < kSamplesOfAllTablesMax;
 }
 
-// Past its bound on row locks a transaction has rows under a range lock, or under none. The writer
-// of a span would not hear of those.
-bool Arbiter::HasBulkLocks(TableId id) const {
-  size_t locks = 0;
-  queues_.VisitRows(wire::TableLockKey(id), [&locks](const Owner&, ByteView key, LockKind) {
-    locks += IsRangeKey(key) ? kBulkLocks : 1;
-    return locks < kBulkLocks;
+bool Arbiter::HasRangeLock(TableId id) const {
+  bool found = false;
+  queues_.VisitRows(RangePrefix(wire::TableLockKey(id)), [&found](auto&&...) {
+    found = true;
+    return false;
   });
-  return locks >= kBulkLocks;
+  return found;
 }
 
 void Arbiter::DelegateSpans(TableId id, Table* table) {
   const Spans<DelegatedSpan> found = table->finder.Find(table->spans, span_evidence_, now_);
-  if (found.empty() || HasBulkLocks(id)) return;
+  if (found.empty()) return;
   std::set<ByteView> in_use;
   queues_.VisitRows(wire::TableLockKey(id), [&in_use](const Owner&, ByteView key, LockKind) {
     if (!MutantIs(Mutant::kSpanIncludesLockedKeys)) in_use.insert(key);
@@ -136,7 +150,6 @@ void Arbiter::DelegateSpans(TableId id, Table* table) {
 // A row that its own writer keeps busy would never be free, so that writer's short waits for it are
 // dropped here. The writer decides them again.
 void Arbiter::EndLoans(TableId id, Table* table) {
-  if (HasBulkLocks(id)) return;
   std::multimap<ByteView, Owner> askers;  // the views point into the loans
   for (const auto& [owner, request] : requests_) {
     for (const LockItem& item : request.message.items) {

@@ -291,19 +291,17 @@ void Client::Close(const Owner& owner, Version committed, bool complete) {
   Serve();
 }
 
-// A request that goes on may lend keys, and so displace another one that was served with it. All
-// grants are therefore recorded before the first request goes on.
+// Displaced requests come first, so that they get back the rows which they had.
 void Client::Serve() {
   for (;;) {
+    while (!displaced_.empty()) Route(displaced_.extract(displaced_.begin()).value());
     const std::vector<Owner> served = queues_.Serve();
-    for (const Owner& owner : served) ++requests_.at(owners_.at(owner.number).request).next;
+    if (served.empty()) return;
     for (const Owner& owner : served) {
       const uint64_t id = owners_.at(owner.number).request;
-      if (requests_.at(id).place == Place::kHere) Advance(id);
+      ++requests_.at(id).next;
+      Advance(id);
     }
-    if (!served.empty()) continue;
-    if (displaced_.empty()) return;
-    Route(displaced_.extract(displaced_.begin()).value());
   }
 }
 

@@ -66,6 +66,9 @@ class Client {
   void Cancel(const Owner& owner);
   // Takes a range (ranges.h) without a wait, whatever others hold in it.
   void HoldRange(const Owner& owner, const LockItem& range);
+  // Makes this writer's row locks in the table known to the leader, which recalls the other
+  // writers' spans if one owner has many. They would miss the rows that it changes without a lock.
+  void ShowBulkLocks(TableId table);
   void Release(const Owner& owner, const std::vector<LockItem>& items);
   // Lets the leader release the owner's locks when this transaction commits. The owner must not ask
   // for more, and is closed as usual.

@@ -128,7 +128,12 @@ void Client::ReturnSpansOf(TableId table) {
   while (span != spans_.end() && wire::LockedTable(span->first) == table) ReturnSpan(span++);
 }
 
-// A span with a loan is left alone while some request waits for long, which keeps its place so.
+void Client::ShowBulkLocks(TableId table) {
+  ReturnSpansOf(table);
+  Serve();
+}
+
+// A span with a loan is left alone while some request waits for long, which would lose its place.
 void Client::ReturnOldSpans() {
   for (auto next = spans_.begin(); next != spans_.end();) {
     const auto span = next++;

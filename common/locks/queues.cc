@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/locks/ranges.h"
+#include "common/wire/keys.h"
 
 namespace borealis::locks {
 namespace {
@@ -316,6 +317,19 @@ void Queues::VisitTableLocks(const Visitor& visit) const {
   for (const auto& entry : entries_) {
     if (entry.first.size() == wire::kTableLockKeyBytes && !VisitEntry(entry, visit)) return;
   }
+}
+
+std::set<TableId> Queues::TablesOfOwnersWith(size_t locks) const {
+  std::set<TableId> tables;
+  for (const auto& [owner, keys] : held_) {
+    for (auto held = keys.begin(); keys.size() >= locks && held != keys.end();) {
+      const ByteView key = (held++)->first;
+      if (key.size() == wire::kTableLockKeyBytes) continue;
+      tables.insert(wire::LockedTable(key));
+      held = keys.lower_bound(wire::PrefixEnd(key.substr(0, wire::kTableLockKeyBytes)));
+    }
+  }
+  return tables;
 }
 
 std::vector<Owner> Queues::OwnersOf(Incarnation incarnation) const {

@@ -84,6 +84,8 @@ class Queues {
   // Visits the row locks of a table, from `first` on, which is a row's key or the table's.
   void VisitRows(ByteView first, const Visitor& visit) const;
   void VisitTableLocks(const Visitor& visit) const;
+  // Returns the tables in which an owner of so many locks has one on a row.
+  std::set<TableId> TablesOfOwnersWith(size_t locks) const;
   std::vector<Owner> OwnersOf(Incarnation incarnation) const;
   bool empty() const { return entries_.empty(); }
 

@@ -172,7 +172,12 @@ void Pool::OnLoad(WriterLink& link) {
 void Pool::Balance(bool readers) {
   const std::vector<WriterLink*> links = ServingLinks(readers);
   for (WriterLink* link : links) link->to_shed = 0;
-  const std::optional<Shedding> shedding = Rebalance(Candidates(links, /*for_login=*/false));
+  std::vector<Candidate> candidates = Candidates(links, /*for_login=*/false);
+  const auto may_move = [](const auto& client) { return client.second->affinity().empty(); };
+  for (size_t i = 0; i < links.size(); ++i) {
+    if (std::ranges::none_of(links[i]->clients, may_move)) candidates[i].own = 0;
+  }
+  const std::optional<Shedding> shedding = Rebalance(candidates);
   if (!shedding) return;
   WriterLink& link = *links[shedding->from];
   // The most recently used are the likeliest to bring load elsewhere.

@@ -3,7 +3,8 @@
 // - The host holds the row's lock throughout, and one guest runs at a time, on the row as the one
 //   before has left it. No statement locks another key or reads a range.
 // - All accesses go into one request, each with its oldest base. So the log accepts it only if it
-//   would have accepted each statement at that place, and all commit or none does.
+//   would have accepted each statement at that place, and all commit or none does. The host's lock
+//   on the table covers its guests.
 // - A guest has read a row that is not committed. It answers from that only if it has changed the
 //   row and the group has committed. With any other result, such as no match or a violated
 //   constraint, it leaves and waits for the lock again.
@@ -26,6 +27,14 @@ constexpr int kGuestsMax = 256;
 constexpr size_t kSharedBytesMax = 24u << 10;
 // A guest blocks only if it has to ask a member.
 constexpr env::Duration kGatherTimeMax = std::chrono::milliseconds(500);
+// Nobody waits longer for the proxy of another session. The group fails, and each runs again alone.
+constexpr env::Duration kGateTimeMax = std::chrono::seconds(1);
+
+// The host's patience applies to its guests, so only sessions with the same one meet.
+Bytes QueueName(Bytes row, const Txn& txn) {
+  PutU64(&row, static_cast<uint64_t>(txn.options().quorum_wait.count()));
+  return row;
+}
 
 Status SharedCommitFailed() {
   return {Code::kConflict, "could not serialize access due to concurrent update"};
@@ -36,12 +45,14 @@ Status SharedCommitFailed() {
 struct CommitSharing::Group {
   Group(Txn* txn, Bytes row) : host(txn), id(txn->id()), key(std::move(row)) {}
 
-  Txn* const host;  // valid while a guest is running or a gate is open
+  Txn* const host;  // valid while a guest is running or merging
   const TxnId id;
   const Bytes key;
   const CommitSharing* running = nullptr;  // the guest whose turn it is
   int open_gates = 0;
-  bool gate_failed = false;
+  bool merging = false;
+  bool failed = false;  // it must not be sent
+  bool sealed = false;  // it may have been sent
   std::optional<Result<CommitResult>> outcome;
   env::FiberEvent progress{env::CurrentFiberLoop()};  // wakes the host
   env::FiberEvent decided{env::CurrentFiberLoop()};   // wakes the guests
@@ -54,8 +65,9 @@ CommitSharing::~CommitSharing() {
 
 std::optional<Bytes> CommitSharing::OnlyRow() const {
   if (txn_.id_ || txn_.feed_.pages || txn_.deferred_ != nullptr || txn_.system_writes_ != 0 ||
-      !txn_.reads_.ranges().empty() || !txn_.statement_reads_.ranges().empty() ||
-      txn_.buffer_->bytes() > kSharedBytesMax || txn_.locker_->lost()) {
+      !txn_.guarded_.empty() || !txn_.reads_.ranges().empty() ||
+      !txn_.statement_reads_.ranges().empty() || txn_.buffer_->bytes() > kSharedBytesMax ||
+      txn_.locker_->lost()) {
     return std::nullopt;
   }
   std::optional<Bytes> row;
@@ -76,7 +88,8 @@ std::optional<Bytes> CommitSharing::OnlyRow() const {
 // ---- guests
 
 void CommitSharing::BeginWait(const Bytes& key) {
-  if (group_ == nullptr) waiting_ = txn_.manager_->sharing_waiters_.emplace(key, this);
+  if (group_ != nullptr || txn_.nested_ > 0 || !txn_.scopes_.auto_commit) return;
+  waiting_ = txn_.manager_->sharing_waiters_.emplace(QueueName(key, txn_), this);
 }
 
 void CommitSharing::EndWait() {
@@ -128,20 +141,25 @@ void CommitSharing::MergeIntoHost() const {
 Result<CommitResult> CommitSharing::CommitAsGuest() {
   if (!Fits()) return SharedCommitFailed();
   Group& group = *group_;
-  // The merge may yield. With a gate open, a host that stops gathering meanwhile still waits for
-  // it.
+  group.merging = true;
+  MergeIntoHost();  // may yield
+  group.merging = false;
   ++group.open_gates;
-  MergeIntoHost();
   group.running = nullptr;
   group.progress.Notify();
   CommitGate* const gate = txn_.options_.gate;
   const Status allowed = gate != nullptr ? gate->BeforeCommit(group.id) : Status::Ok();
-  group.gate_failed |= !allowed.ok();
+  group.failed |= !allowed.ok();
   --group.open_gates;
   if (gate != nullptr) group.progress.Notify();
   RETURN_IF_ERROR(allowed);
   const storage_client::WaitTimes::Scope wait(txn_.storage()->wait_times(),
                                               storage_client::WaitCause::kCommit);
+  const env::FiberCancelShield shield;
+  if (!group.outcome && !group.decided.WaitFor(kGateTimeMax).ok() && !group.sealed) {
+    group.failed = true;
+    return SharedCommitFailed();
+  }
   while (!group.outcome) group.decided.WaitUncancellable();
   if (gate != nullptr) gate->AfterCommit(group.outcome->status());
   txn_.id_ = group.id;
@@ -154,15 +172,17 @@ Result<CommitResult> CommitSharing::CommitAsGuest() {
 void CommitSharing::GatherGuests() {
   SharingWaiters& waiters = txn_.manager_->sharing_waiters_;
   const std::optional<Bytes> key = waiters.empty() ? std::nullopt : OnlyRow();
-  if (!key || !waiters.contains(*key)) return;
+  if (!key) return;
+  const Bytes queue = QueueName(*key, txn_);
+  if (!waiters.contains(queue)) return;
   group_ = std::make_shared<Group>(&txn_, *key);
   hosts_ = true;
   const env::FiberCancelShield shield;
   const env::Clock& clock = env::CurrentFiberLoop().clock();
   const env::MonotonicTime deadline = clock.Monotonic() + kGatherTimeMax;
   for (int guests = 0; guests < kGuestsMax && txn_.buffer_->bytes() <= kSharedBytesMax; ++guests) {
-    const auto oldest = waiters.lower_bound(*key);
-    if (oldest == waiters.end() || oldest->first != *key) return;
+    const auto oldest = waiters.lower_bound(queue);
+    if (oldest == waiters.end() || oldest->first != queue) return;
     CommitSharing& guest = *oldest->second;
     guest.EndWait();
     guest.group_ = group_;
@@ -171,6 +191,7 @@ void CommitSharing::GatherGuests() {
     while (group_->running != nullptr) {
       const env::Duration left = std::max(deadline - clock.Monotonic(), env::Duration());
       if (group_->progress.WaitFor(left).ok()) continue;
+      while (group_->merging) group_->progress.WaitUncancellable();
       group_->running = nullptr;
       return;
     }
@@ -179,8 +200,12 @@ void CommitSharing::GatherGuests() {
 
 Status CommitSharing::AwaitGates() {
   if (!hosts_) return Status::Ok();
-  while (group_->open_gates > 0) group_->progress.WaitUncancellable();
-  if (!group_->gate_failed) return Status::Ok();
+  const env::FiberCancelShield shield;
+  while (group_->open_gates > 0 && !group_->failed) {
+    if (!group_->progress.WaitFor(kGateTimeMax).ok()) group_->failed = true;
+  }
+  group_->sealed = !group_->failed;
+  if (group_->sealed) return Status::Ok();
   txn_.conflict_.reset();
   txn_.failure_ = FailureKind::kSerialization;
   return SharedCommitFailed();

@@ -41,8 +41,9 @@ Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::L
                      if (wakeup_ != nullptr) wakeup_->Notify();
                    });
   Status status = answer ? Status::Ok() : meanwhile();
-  if (!answer && status.ok()) status = Await(answer);
-  if (!answer) {
+  const bool withdraws = !status.ok();
+  if (!answer && !withdraws) status = Await(answer);
+  if (!answer || withdraws) {
     client_->Cancel(owner_);
     return status;
   }
@@ -163,7 +164,7 @@ bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
   // Nobody else can lock a row then, and their later snapshots will cover this commit.
   if (HoldsTable(table, wire::LockKind::kExclusive)) return false;
   if (!protect && tables_[table].rows_cost >= kRowLocksMax) {
-    complete_ = false;
+    SetIncomplete(table);
     return false;
   }
   const bool is_greatest = queued_.empty() || key > queued_.rbegin()->first;
@@ -171,13 +172,21 @@ bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
   return (queued == queued_.end() || queued->second < kind) && !client_->Covers(owner_, key, kind);
 }
 
+void Locker::SetIncomplete(TableId table) {
+  complete_ = false;
+  client_->ShowBulkLocks(table);
+}
+
 bool Locker::HoldsRow(ByteView key, wire::LockKind kind) const {
   return client_->Covers(owner_, key, kind) ||
          HoldsTable(wire::LockedTable(key), wire::LockKind::kExclusive);
 }
 
-void Locker::Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot) {
-  if (queue_.empty() || queue_.back().scope != scope || queue_.back().snapshot != snapshot) {
+void Locker::Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot,
+                   bool joins_tables) {
+  if (queue_.empty() || queue_.back().scope != scope || queue_.back().snapshot != snapshot ||
+      (!joins_tables &&
+       wire::LockedTable(queue_.back().items[0].key) != wire::LockedTable(item.key))) {
     queue_.push_back({{}, {}, scope, snapshot});
   }
   queued_.insert_or_assign(queued_.end(), item.key, item.kind);

@@ -28,6 +28,8 @@ struct RowLockBatch {
   Version snapshot;
 };
 
+ConflictInfo ConflictOn(const wire::LockItem& item);
+
 class Locker {
  public:
   // Borrows the client and the options.
@@ -42,6 +44,8 @@ class Locker {
   // at once, `meanwhile` runs first, and may block or fail.
   Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
                                 Version snapshot, const std::function<Status()>& meanwhile);
+  // Releases what an Ask() may have been granted while its `meanwhile` failed.
+  void ReleaseUnnoted(const std::vector<wire::LockItem>& items) { client_->Release(owner_, items); }
   // Makes the Ask() under way fail with kConflict, unless it has its answer.
   void Interrupt();
   void Cancel();
@@ -69,7 +73,10 @@ class Locker {
   bool HoldsRow(ByteView key, wire::LockKind kind) const;
   // Returns whether a leader is granting locks, and no table has passed the bound.
   bool CanProveReads() const { return complete_ && client_->welcomed(); }
-  void Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot);
+  // Without `joins_tables` each table gets a batch, so a changed row is reported before the next
+  // table is waited for.
+  void Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot,
+             bool joins_tables);
   bool queue_is_full() const;
   std::vector<RowLockBatch> TakeQueue();
   // Records a batch that was granted. Its rows are unchanged from its snapshot on.
@@ -97,7 +104,8 @@ class Locker {
 
   // Lets the leader release the locks as soon as the transaction with this sequence commits.
   void Committing(uint64_t sequence) { client_->Committing(owner_, sequence); }
-  void set_incomplete() { complete_ = false; }
+  // Says that it changes rows of the table without their locks.
+  void SetIncomplete(TableId table);
   void set_committed(Version version) { committed_ = version; }
   // Returns a version that covers what earlier holders of its locks have committed.
   Version version() const { return version_; }

@@ -12,8 +12,6 @@
 namespace borealis::txn {
 namespace {
 
-using storage_client::WaitCause;
-using storage_client::WaitTimes;
 using wire::LockKind;
 using wire::LockOutcome;
 using wire::LockPolicy;
@@ -21,16 +19,6 @@ using wire::LockPolicy;
 bool IsRowKey(ByteView key) {
   return key.size() >= wire::kIndexPrefixBytes && key.size() <= wire::kKeyBytesMax &&
          key[0] == static_cast<char>(wire::Keyspace::kUser);
-}
-
-ConflictInfo ConflictOn(const wire::LockItem& item) {
-  ConflictInfo info;
-  info.prefix = wire::ParseKeyPrefix(item.key).value_or(
-      wire::KeyPrefix{wire::Keyspace::kUser, wire::LockedTable(item.key), IndexId()});
-  info.key = item.key;
-  info.lock = item.kind;
-  if (wire::IsRowLock(item.kind)) info.mine = static_cast<AccessKind>(item.kind);
-  return info;
 }
 
 bool HasRead(const ReadSet& reads, const Bytes& key) {
@@ -50,19 +38,6 @@ Result<bool> ChangedBeforeItsLock(const WriteBuffer& buffer, buffer_pool::Reader
   ASSIGN_OR_RETURN(const auto before, reader->Get(snapshot, key));
   ASSIGN_OR_RETURN(const auto after, reader->Get(Version(locked_at), key));
   return before != after;
-}
-
-// An answer does not say whether the request was queued. That shows in a row that has changed, or
-// in the time that it took.
-void BookWait(WaitTimes::Scope* wait, const wire::LockItem* only_item,
-              const Result<locks::LockAnswer>& answer, HotRows* hot_rows) {
-  constexpr env::Duration kTripMax = std::chrono::milliseconds(100);
-  const bool granted = answer.ok() && answer->outcome == LockOutcome::kGranted;
-  const bool changed = granted && !answer->items.empty();
-  const env::Duration time = wait->elapsed();
-  if (answer.ok() && !changed && time < kTripMax) return wait->set_cause(WaitCause::kLockRequest);
-  const wire::LockItem* const item = changed ? answer->items.data() : only_item;
-  if (item != nullptr && wire::IsRowLock(item->kind)) hot_rows->Add(item->key, {1, time});
 }
 
 }  // namespace
@@ -91,49 +66,13 @@ bool Txn::waits_for_lock() const {
 }
 
 bool Txn::LocksAtLeader(TableId table) const {
-  return waits() && !storage()->lock_client()->GrantsRowsOf(table);
+  const Bytes rows = wire::MakeKeyPrefix(wire::Keyspace::kUser, table, IndexId(1));
+  return nested_ == 0 && WaitsFor(rows) && !storage()->lock_client()->GrantsRowsOf(table);
 }
 
 Status Txn::StaleStatement() {
   conflict_.reset();
   return Fail(FailureKind::kStaleStatement, Code::kConflict, kConcurrentUpdate);
-}
-
-// Returns the answer unless it ends the statement.
-Result<locks::LockAnswer> Txn::Ask(std::vector<wire::LockItem> items, LockPolicy policy,
-                                   Version snapshot) {
-  const wire::LockItem first = items[0];
-  const bool alone = items.size() == 1;
-  const bool was_guest = sharing_ != nullptr && sharing_->is_guest();
-  std::optional<WaitTimes::Scope> wait;
-  const auto meanwhile = [&] {
-    RETURN_IF_ERROR(TakeConfirmingRound());
-    wait.emplace(storage()->wait_times(), WaitCause::kLockHolder);
-    if (sharing_ != nullptr && alone && first.kind == LockKind::kNoKeyUpdate && InRestartScope()) {
-      sharing_->BeginWait(first.key);
-    }
-    return Status::Ok();
-  };
-  Result<locks::LockAnswer> answer =
-      locker_->Ask(std::move(items), policy, snapshot, std::cref(meanwhile));
-  if (wait) BookWait(&*wait, alone ? &first : nullptr, answer, &manager_->hot_rows_);
-  if (sharing_ != nullptr) {
-    sharing_->EndWait();
-    if (answer.code() == Code::kConflict) return StaleStatement();  // it runs again as a guest
-    if (!was_guest) sharing_->Leave();
-  }
-  if (answer.code() == Code::kCancelled) {
-    return Fail(FailureKind::kCancelled, Code::kCancelled, answer.status().message());
-  }
-  if (answer.code() == Code::kDeadlineExceeded) {
-    conflict_ = ConflictOn(first);
-    return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
-                answer.status().message());
-  }
-  if (!answer.ok() || answer->outcome != LockOutcome::kDeadlock) return answer;
-  conflict_ = answer->items.empty() ? ConflictInfo() : ConflictOn(answer->items[0]);
-  conflict_->cycle = answer->cycle;
-  return Fail(FailureKind::kDeadlock, Code::kConflict, "deadlock detected");
 }
 
 // ---- tables
@@ -281,7 +220,7 @@ Result<bool> Txn::LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy po
                       locker_->NeedsRow(key, kind, protect);
   if (needed && policy == WaitPolicy::kWait) {
     locker_->Queue({Bytes(key), kind}, buffer_->position(), InRestartScope() ? scopes_.newest : 0,
-                   has_snapshot() ? snapshot_ : Version());
+                   has_snapshot() ? snapshot_ : Version(), /*joins_tables=*/MayRunAgain());
   } else if (needed) {
     ASSIGN_OR_RETURN(const bool locked, TryLock({Bytes(key), kind}, policy));
     if (!locked) return false;
@@ -454,11 +393,11 @@ Status Txn::LockOptimisticRows() {
            {LockKind::kUpdate, LockKind::kNoKeyUpdate, LockKind::kShare, LockKind::kKeyShare}) {
         if (own.access().base_of(static_cast<AccessKind>(kind)) != KeyAccess::kNoBase &&
             locker_->NeedsRow(own.key(), kind, /*protect=*/false)) {
-          locker_->Queue({Bytes(own.key()), kind}, 0, 0, Version());
+          locker_->Queue({Bytes(own.key()), kind}, 0, 0, Version(), /*joins_tables=*/false);
         }
       }
     }
-    if (locker_->queue_is_full()) locker_->set_incomplete();
+    if (locker_->queue_is_full()) locker_->SetIncomplete(table);
     RETURN_IF_ERROR(AwaitLocks());
   }
   return Status::Ok();

@@ -126,7 +126,8 @@ TEST(Shortcut, ReturnedRowsNeedOneRoundAndDoNotRestOnTheGrant) {
     fake_storage::RunInFiber([deposed](env::Loop& loop) {
       LaggingWriter w(loop);
       if (deposed) w.storage.ForgetChanges();
-      EXPECT_EQ(w.Run([&] { w.Append("x"); }, /*confirms=*/true), !deposed);
+      EXPECT_TRUE(w.Run([&] { w.Append("x"); }, /*confirms=*/true));
+      EXPECT_EQ(w.Read("x"), "new+");
       EXPECT_EQ(w.storage.read_indexes(), 1U);
     });
   }

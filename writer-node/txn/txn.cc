@@ -177,6 +177,9 @@ void Txn::RestartStatement() {
   conflict_.reset();
   skipped_changed_ = false;
   unproven_.clear();
+  if (shortcut_ == Shortcut::kLockedRows && confirming_version_ > snapshot_) {
+    return MoveSnapshot(std::max(confirming_version_, LockVersion()));
+  }
   if (advances) return MoveSnapshot(std::max(LockVersion(), manager_->storage_->local_version()));
   start_local_ = false;
   shortcut_ = Shortcut::kNone;

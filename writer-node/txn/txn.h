@@ -328,7 +328,8 @@ class Txn {
   bool waits() const;
   // Returns whether it is waiting for the answer to a request for such a lock.
   bool waits_for_lock() const;
-  // Returns whether a row lock in the table is sure to take a trip to the leader.
+  // Returns whether a row lock of the client's own statement in the table is sure to take a trip to
+  // the leader.
   bool LocksAtLeader(TableId table) const;
   // Takes a table lock among all writers. `rows` is the table's primary index: with a mode that
   // keeps writers out, the commit fails if one got in all the same.
@@ -501,8 +502,6 @@ class Txn {
   // locking.cc
   Locker* locker();
   bool WaitsFor(ByteView key) const;
-  Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
-                                Version snapshot);
   Status LockTableOf(ByteView key, wire::LockKind mode);
   bool MayRunAgain() const;
   Version LockVersion() const;
@@ -518,6 +517,9 @@ class Txn {
   Status LockOptimisticRows();
   Status CheckLocksAtCommit();
   void AddTableLocks(wire::RequestBuilder* builder) const;
+  // lock_waits.cc
+  Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
+                                Version snapshot);
   // implicit_locks.cc
   bool HoldsImplicitly(ByteView key, AccessKind mode) const;
   void MakeLockImplicit(ByteView key, AccessKind mode);

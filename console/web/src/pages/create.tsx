@@ -215,7 +215,7 @@ function Connections({ form }: Section) {
           description="Read-only pods of the writers' size. Without any, writers serve the reader endpoint."
           inputWrapperOrder={["label", "input", "description"]}
           min={0}
-          max={32}
+          max={9}
           {...form.value("readers")}
         />
         <Stack gap="sm">
