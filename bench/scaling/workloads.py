@@ -50,8 +50,9 @@ class Script(Workload):
                 CREATE TABLE {table} (id int PRIMARY KEY, balance bigint, filler char(84));
                 INSERT INTO {table} SELECT generate_series(1, {rows * writers}), 0, '';
                 ANALYZE {table}""")
+            reads = "".join(range_reads(table, "balance", "id", rows * writers))
             for writer in range(writers):
-                self.system.sql("".join(range_reads(table, "balance", "id", rows * writers)), writer)
+                self.system.sql(reads, writer)
 
     def generators(self, writers: int, shared_percent: int) -> Sequence[Generator]:
         owner = f"CASE WHEN random(1, 100) <= {shared_percent} THEN random(0, {writers - 1})"

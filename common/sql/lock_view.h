@@ -76,6 +76,7 @@ struct HotKeyRow {
   int64_t locks = 0;
   int64_t loans = 0;
   int64_t waited_ms = 0;
+  std::string index = {};
 };
 
 class LockView {

@@ -95,7 +95,7 @@ TopView KeysView() {
        string_agg(writer, ', ' ORDER BY writer), datname, schema_name || '.' || table_name,
        CASE kind WHEN 'range' THEN concat(key, ' .. ', end_key) ELSE key END
 FROM borealis.hot_keys
-GROUP BY kind, datname, schema_name, table_name, key, end_key
+GROUP BY kind, datname, schema_name, table_name, index_name, key, end_key
 ORDER BY row_number() OVER (PARTITION BY kind ORDER BY sum(waited_ms) DESC, sum(locks) DESC), 2 DESC
 LIMIT $1)",
           /*optional=*/true};

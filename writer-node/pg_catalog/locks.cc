@@ -67,7 +67,9 @@ void BorealisHotKeys(RowMaker& rows) {
   for (const sql::HotKeyRow& row : *keys) {
     rows.Add().Str("writer", row.writer).Str("kind", row.kind).Str("datname", row.database);
     rows.Str("schema_name", row.schema).Str("table_name", row.table);
-    rows.NonEmpty("key", row.key).NonEmpty("end_key", row.end_key);
+    rows.NonEmpty("index_name", row.index)
+        .NonEmpty("key", row.key)
+        .NonEmpty("end_key", row.end_key);
     rows.Int("locks", row.locks).Int("loans", row.loans).Int("waited_ms", row.waited_ms);
   }
 }

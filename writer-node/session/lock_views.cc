@@ -188,8 +188,12 @@ sql::SqlResult<std::vector<sql::HotKeyRow>> LockViews::HotKeys() {
     const bool reads =
         (access.superuser() || place.database == own->database().oid) &&
         executor::MayReadKeys(*database, lock_context_->current_role(), *table, prefix->index);
-    rows.back().key = reads ? DescribeBound(*table, prefix->index, record.key) : kHiddenFromRole;
-    if (reads) rows.back().end_key = DescribeBound(*table, prefix->index, record.end);
+    const auto show = [&](const Bytes& key) -> std::string {
+      return reads || key.empty() ? DescribeBound(*table, prefix->index, key) : kHiddenFromRole;
+    };
+    rows.back().key = show(record.key);
+    rows.back().end_key = show(record.end);
+    if (const auto* index = table->FindIndex(prefix->index)) rows.back().index = index->name;
   }
   return rows;
 }

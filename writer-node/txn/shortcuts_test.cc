@@ -121,6 +121,18 @@ TEST(Shortcut, AGrantBringsAWriteUpToDateWithoutARound) {
   });
 }
 
+TEST(Shortcut, RowsOfTwoTablesTakeOneRequest) {
+  fake_storage::RunInFiber([](env::Loop& loop) {
+    LaggingWriter w(loop);
+    const Bytes other = wire::MakeKeyPrefix(wire::Keyspace::kUser, TableId(10), IndexId(1)) + "z";
+    EXPECT_TRUE(w.Run([&] {
+      w.Append("z");
+      EXPECT_TRUE(w.txn->Lock(other, AccessKind::kKeyShare).ok());
+    }));
+    EXPECT_EQ(w.storage.lock_client()->requests_sent(), 1U);
+  });
+}
+
 TEST(Shortcut, ReturnedRowsNeedOneRoundAndDoNotRestOnTheGrant) {
   for (const bool deposed : {false, true}) {
     fake_storage::RunInFiber([deposed](env::Loop& loop) {
