@@ -69,15 +69,17 @@ LockItem ReadLockItem(ByteReader* in, LockMessageType type) {
   return item;
 }
 
-// A request has row locks, or one table lock. Release 0.2 accepts those of one table only.
+// A request has row locks of one table, or one table lock.
 bool IsValidLockRequest(const std::vector<LockItem>& items) {
   if (items.size() <= 1) return !items.empty();
-  return std::ranges::all_of(items, [](const LockItem& item) { return IsRowLock(item.kind); });
+  return std::ranges::all_of(items, [&](const LockItem& item) {
+    return IsRowLock(item.kind) && LockedTable(item.key) == LockedTable(items[0].key);
+  });
 }
 
 LockMessage ReadLockMessage(ByteReader* in) {
   LockMessage message;
-  message.type = ReadLockEnum(in, LockMessageType::kHello, LockMessageType::kLend);
+  message.type = ReadLockEnum(in, LockMessageType::kHello, LockMessageType::kCommitting);
   message.policy = ReadLockEnum(in, LockPolicy::kWait, LockPolicy::kAwaitOwners);
   message.outcome = ReadLockEnum(in, LockOutcome::kGranted, LockOutcome::kDeadlock);
   message.session = in->U64();
@@ -92,11 +94,6 @@ LockMessage ReadLockMessage(ByteReader* in) {
   }
   for (uint32_t n = in->U32(); n > 0 && in->ok(); --n) message.sessions.push_back(in->U64());
   if (in->ok() && message.type == LockMessageType::kAcquire && !IsValidLockRequest(message.items)) {
-    in->Fail();
-  }
-  const std::vector<LockItem>& items = message.items;
-  if (message.type == LockMessageType::kDelegateSpan &&
-      (items.size() < 2 || items[0].key >= items[1].key)) {
     in->Fail();
   }
   return message;

@@ -30,8 +30,7 @@ class Transaction {
 
  private:
   void PlanUpdates();
-  void PlanStatement(const std::vector<TableId>& tables);
-  uint32_t DrawRow();
+  void PlanStatement(TableId table);
   void PlanIndexBuild(TableId table);
   void PlanOnlineIndexStep(TableId table);
   void PlanTableLock(TableId table, wire::LockKind kind);

@@ -28,7 +28,6 @@ class AutoAnalyzer {
 
   Catalog* const catalog_;
   txn::WriteCounts unanalyzed_;
-  SnapshotPtr seen_;  // at the end of the last round
 };
 
 }  // namespace borealis::catalog

@@ -85,7 +85,6 @@ enum class SettingId : uint8_t {
   kWorkMem,
   kHelpersMax,
   kWriter,
-  kAffinity,
   kOther,
 };
 

@@ -1,1 +1,0 @@
-"""Measures how throughput grows with the number of writers: docs/benchmark-method.md."""
