@@ -1,6 +1,6 @@
 # Load generators of scripts/bench that are programs. Never shipped.
-borealis_program(borealis-bench-commits SOURCES commits/main.cc
-                 DEPS storage_client wire rpc config obs env base)
+borealis_program(borealis-bench-commits SOURCES commits/main.cc commits/tpcb_load.cc
+                 DEPS storage_client locks wire rpc config obs env base)
 
 # What the machine alone costs, without any code of ours: plain system calls.
 add_executable(borealis-bench-floor floor/floor.c)

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/commits/tpcb_load.h"
 #include "common/config/config.h"
 #include "common/env/asio_loop.h"
 #include "common/env/fiber.h"
@@ -31,7 +32,7 @@ constexpr uint64_t kRowsPerClient = 1000;
 
 struct Flags {
   config::Param<std::string> cluster, members;
-  config::Param<int64_t> clients, value_bytes;
+  config::Param<int64_t> clients, value_bytes, tpcb_writers, shared;
   config::Param<env::Duration> seconds, warm_up;
 };
 
@@ -44,6 +45,12 @@ Flags Register(config::Registry& r) {
           ""),
       .clients = r.Int({.name = "clients", .description = "commits under way"}, 1, 1, 4096),
       .value_bytes = r.Int({.name = "value-bytes", .description = "of each row"}, 256, 0, 65536),
+      .tpcb_writers = r.Int(
+          {.name = "tpcb-writers", .description = "plays so many writers that run TPC-B instead"},
+          0, 0, 64),
+      .shared =
+          r.Int({.name = "shared", .description = "percent of their rows that any of them may own"},
+                0, 0, 100),
       .seconds =
           r.Time({.name = "duration", .description = "what is counted"}, std::chrono::seconds(5),
                  std::chrono::milliseconds(100), std::chrono::hours(1)),
@@ -189,6 +196,13 @@ std::string CounterIn(const std::string& text, const std::string& name) {
 Status Run(env::Loop& loop, env::Network& network, const Flags& flags, const obs::Logger& logger) {
   ASSIGN_OR_RETURN(const ClusterId cluster, ClusterId::Parse(*flags.cluster));
   ASSIGN_OR_RETURN(const auto members, ParseMembers(*flags.members));
+  if (*flags.tpcb_writers > 0) {
+    return RunTpcb(
+        loop, network, logger,
+        {OptionsOf(cluster, members, "bench"), static_cast<uint64_t>(*flags.tpcb_writers),
+         static_cast<uint64_t>(*flags.clients), static_cast<uint64_t>(*flags.shared),
+         *flags.seconds});
+  }
   obs::Registry metrics;
   storage_client::StorageClient storage(loop, network, env::SystemRandom(), logger, &metrics,
                                         OptionsOf(cluster, members, "bench"));

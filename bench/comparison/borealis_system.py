@@ -19,9 +19,9 @@ class ConfiguredProcesses(Processes):
 class Borealis(PostgresProtocolSystem):
     name = BOREALIS
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: Settings, writers: int = WRITERS) -> None:
         directory = settings.scratch / "borealis"
-        self.cluster = ConfiguredProcesses(directory, settings.build, settings.members, WRITERS)
+        self.cluster = ConfiguredProcesses(directory, settings.build, settings.members, writers)
         # Unlike the flags, this file can change before a restart.
         self.parameters = directory.with_suffix(".yaml")
         self.cluster.writer_flags = (f"--config={self.parameters}", *settings.writer_flags)

@@ -34,11 +34,6 @@ def bar(left: float, right: float, y: float, fill: str) -> str:
     return f'<rect x="{left:.1f}" y="{y - 7.5:.1f}" {size} rx="2" fill="{fill}"/>'
 
 
-def goal_mark(x: float, y: float) -> str:
-    path = f"M{x:.1f} {y - 5:.1f}l5 5l-5 5l-5-5z"
-    return f'<path d="{path}" fill="{PAPER}" stroke="{INK}" stroke-width="1.3"/>'
-
-
 class Axis:
     """Spans whole powers of two."""
 
@@ -74,7 +69,6 @@ def heading() -> list[str]:
         170: ("Borealis is slower", bar(170, 186, 60, SLOWER)),
         320: ("relative to Galera", bar(320, 336, 60, AGAINST_GALERA)),
         470: ("range of the rounds", line(470, 60, 486, 60, INK, 1.2)),
-        634: ("goal", goal_mark(644, 60)),
     }
     for x, (words, sample) in keys.items():
         parts += [sample, text(x + 22, 64, words, MUTED, size=12)]
@@ -95,13 +89,13 @@ def ratio_marks(axis: Axis, y: float, ratio: Ratio | None, peer: str) -> list[st
 
 def draw(results: Results) -> str:
     entries = [
-        (row, peer, goal, results.ratio(row.name, BOREALIS, peer))
+        (row, peer, results.ratio(row.name, BOREALIS, peer))
         for row in measured_rows(results)
-        for peer, goal in row.goals().items()
+        for peer in row.peers
     ]
     axis = Axis([end for *_, ratio in entries if ratio for end in (ratio.least, ratio.most)])
-    parts, goals, y, previous = [], [], TOP - LINE, None
-    for row, peer, goal, ratio in entries:
+    parts, y, previous = [], TOP - LINE, None
+    for row, peer, ratio in entries:
         y += LINE + (GROUP_GAP if previous not in (None, row.workload.data) else 0)
         previous = row.workload.data
         if peer == POSTGRES:
@@ -109,7 +103,6 @@ def draw(results: Results) -> str:
         else:
             parts.append(text(MARGIN + 16, y + 4.5, f"against {peer}", MUTED))
         parts += ratio_marks(axis, y, ratio, peer)
-        goals.append(goal_mark(axis.x(goal), y))
         for right, system in (OURS_RIGHT, BOREALIS), (PEER_RIGHT, peer):
             parts.append(text(right, y + 4.5, number(results.rate(row.name, system)), MUTED, "end"))
     bottom, height = y + 14, y + BOTTOM
@@ -125,7 +118,6 @@ def draw(results: Results) -> str:
             *parts,
             line(axis.x(1), TOP - 14, axis.x(1), bottom, INK, 1.2),
             text(axis.x(1), TOP - 20, "equal", INK, "middle", size=12),
-            *goals,
             "</svg>\n",
         ]
     )

@@ -99,7 +99,7 @@ def measure(args: argparse.Namespace, chosen: list[rows.Row]) -> list[results.Re
 
 
 def main(parser: argparse.ArgumentParser, args: argparse.Namespace) -> int:
-    """Returns 1 if a row failed or did not finish. A missed goal is no failure."""
+    """Returns 1 if a row failed or did not finish."""
     args.scale = DEFAULT_SCALE if args.scale is None else args.scale
     if min(args.seconds, args.rounds, args.warm_up, args.scale, args.percent) < 1:
         parser.error("--seconds, --rounds, --warm-up, --scale and --percent must be at least 1")

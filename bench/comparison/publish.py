@@ -12,11 +12,7 @@ IMAGE = "![Throughput of Borealis as a multiple of its peers'](images/performanc
 
 
 def sections(results: Results) -> dict[str, str]:
-    return {
-        "comparison": f"{tables.comparison(results)}\n\n{tables.provenance(results)}",
-        "roles": tables.roles(results),
-        "projection": tables.projection(results),
-    }
+    return {"comparison": f"{tables.comparison(results)}\n\n{tables.provenance(results)}"}
 
 
 def publish(results: Results, root: pathlib.Path) -> None:

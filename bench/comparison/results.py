@@ -5,7 +5,6 @@ Every record has `run`, which identifies its run, and a `kind`:
     run      date, commit, hardware and settings
     system   a system's version
     sample   one round of one row on one system
-    stream   the CPU time that a writer without clients spends on a transaction of the others
     checked  a system's data passed the row's check, which validates its samples
     failure  the row failed on a system
 """

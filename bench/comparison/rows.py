@@ -16,35 +16,30 @@ class Row:
     name: str
     title: str
     workload: Workload
-    goal: float  # as a multiple of PostgreSQL's rate
-    galera_goal: float | None = None
+    peers: tuple[str, ...] = (POSTGRES,)
     read_leases: bool = False
-    projected: bool = False  # whether the CPU of each role is taken apart, for the projection
-
-    def goals(self) -> dict[str, float]:
-        """Returns the goal against each peer that runs the row."""
-        return {POSTGRES: self.goal} | ({GALERA: self.galera_goal} if self.galera_goal else {})
 
     def systems(self) -> list[str]:
-        return [BOREALIS, *self.goals()]
+        return [BOREALIS, *self.peers]
 
 
 ROWS = [
-    Row("select-1", "Point select, 1 client", PointSelect(1), 0.5),
-    Row("select-8", "Point select, 8 clients", PointSelect(8), 0.7),
-    Row("select-64", "Point select, 64 clients", PointSelect(64), 1.4),
-    Row("lease-1", "Point select, read leases, 1 client", PointSelect(1), 1.15, read_leases=True),
-    Row("lease-8", "Point select, read leases, 8 clients", PointSelect(8), 1.3, read_leases=True),
-    Row("update-1", "Single-row update, 1 client", Update(1), 1.1),
-    Row("update-64", "Single-row update, 64 clients", Update(64), 1.7),
-    Row("tpcb", "TPC-B, 18 clients", TpcB(18, WRITERS), 1.5, projected=True),
-    Row("hot-row", "One hot row, 24 clients", HotRow(24, WRITERS), 1.0),
-    Row("sysbench-wo", "sysbench write-only", Oltp(reads=False), 1.5, 2.0, projected=True),
-    Row("sysbench-rw", "sysbench read-write", Oltp(reads=True), 1.3, 1.5, projected=True),
-    Row("group-by", "Filtered GROUP BY", GROUP_BY, 2.0),
-    Row("join", "Join with a small table", JOIN, 1.5),
-    Row("copy", "COPY into a table with a key", Copy(), 0.6),
-    Row("tpcc", "Derived from TPC-C", TpcC(), 1.3, projected=True),
+    Row("select-1", "Point select, 1 client", PointSelect(1)),
+    Row("select-8", "Point select, 8 clients", PointSelect(8)),
+    Row("select-64", "Point select, 64 clients", PointSelect(64)),
+    Row("lease-1", "Point select, read leases, 1 client", PointSelect(1), read_leases=True),
+    Row("lease-8", "Point select, read leases, 8 clients", PointSelect(8), read_leases=True),
+    Row("update-1", "Single-row update, 1 client", Update(1)),
+    Row("update-64", "Single-row update, 64 clients", Update(64)),
+    Row("tpcb", "TPC-B, 18 clients", TpcB(18, WRITERS)),
+    Row("hot-row", "One hot row, 24 clients", HotRow(24, WRITERS)),
+    Row("sysbench-wo", "sysbench write-only", Oltp(reads=False), (POSTGRES, GALERA)),
+    Row("sysbench-rw", "sysbench read-write", Oltp(reads=True), (POSTGRES, GALERA)),
+    Row("group-by", "Filtered GROUP BY", GROUP_BY),
+    Row("join", "Join with a small table", JOIN),
+    Row("copy", "COPY into a table with a key", Copy()),
+    Row("tpcc", "Derived from TPC-C", TpcC()),
+    Row("tpcc-home", "Derived from TPC-C, home warehouses", TpcC(home=True)),
 ]
 
 

@@ -14,7 +14,7 @@ from .postgres_system import Postgres
 from .results import Log
 from .rows import Row
 from .settings import Settings
-from .system import BOREALIS, GALERA, POSTGRES, WRITERS, BenchError, System
+from .system import BOREALIS, GALERA, POSTGRES, BenchError, System
 from .workload import Measurement, Trial
 
 SYSTEMS: dict[str, Callable[[Settings], System]] = {
@@ -65,8 +65,6 @@ class Runner:
                     self.sample(row, self.running[name], number + 1)
         for name in list(names):
             with self.failure_recorded(row, name, names):
-                if row.projected and name == BOREALIS:
-                    self.measure_stream(row, self.running[name])
                 row.workload.check(self.running[name], self.settings)
                 self.log.add("checked", row=row.name, system=name)
 
@@ -169,9 +167,3 @@ class Runner:
             f"{row.name}, round {number}, {system.name}: {measurement.rate:,.1f}/s, "
             f"{sum(usage.servers.values()) * per_operation:,.1f} us of server CPU"
         )
-
-    def measure_stream(self, row: Row, system: System) -> None:
-        """Leaves the last writer without clients. All its CPU time then goes into the stream."""
-        measurement = self.measure(row, system, [*system.ports[:-1], system.ports[0]])
-        cores = measurement.usage.servers[f"writer {WRITERS}"]
-        self.log.add("stream", row=row.name, cpu_us=round(cores * 1e6 / measurement.rate, 3))

@@ -1,11 +1,9 @@
 """Formats results as Markdown."""
 
-import dataclasses
 import math
 import statistics
 from collections.abc import Sequence
 
-from .projection import WRITER_COUNTS, WRITERS_LIMIT, Costs, costs_of
 from .results import Results
 from .rows import ROWS, Row
 from .system import BOREALIS, POSTGRES
@@ -20,7 +18,7 @@ def number(value: float | None, digits: int = 3) -> str:
 
 
 def multiple(ratio: float) -> str:
-    """Rounds down, so that a goal that is narrowly missed does not look met."""
+    """Rounds down, so that a ratio never looks better than it is."""
     return f"{math.floor(ratio * 100 + 1e-9) / 100:.2f}" if ratio >= 0.01 else number(ratio, 1)
 
 
@@ -52,7 +50,7 @@ def aborts(results: Results, row: Row, system: str) -> str:
     return f"{share} ({failed:,} failed)" if failed else share
 
 
-def comparison_line(results: Results, row: Row, peer: str, goal: float) -> list[str]:
+def comparison_line(results: Results, row: Row, peer: str) -> list[str]:
     pair = (BOREALIS, peer)
     ratio = results.ratio(row.name, *pair)
     return [
@@ -60,18 +58,17 @@ def comparison_line(results: Results, row: Row, peer: str, goal: float) -> list[
         *(number(results.rate(row.name, system)) for system in pair),
         f"**{multiple(ratio.median)}**" if ratio else "-",
         f"{multiple(ratio.least)} to {multiple(ratio.most)}" if ratio else "-",
-        f"{goal:g}, {'met' if ratio and ratio.median >= goal else 'missed'}",
         " / ".join(server_cpu(results, row, system) for system in pair),
         " / ".join(aborts(results, row, system) for system in pair),
     ]
 
 
 def comparison(results: Results) -> str:
-    header = ["work", "Borealis, per s", "peer, per s", "ratio", "by round", "goal"]
+    header = ["work", "Borealis, per s", "peer, per s", "ratio", "by round"]
     lines = [
-        comparison_line(results, row, peer, goal)
+        comparison_line(results, row, peer)
         for row in measured_rows(results)
-        for peer, goal in row.goals().items()
+        for peer in row.peers
     ]
     return markdown([*header, "server CPU, µs", "retried"], lines)
 
@@ -94,29 +91,3 @@ def provenance(results: Results) -> str:
             text += f"the kernel's threads and other programs at most {other:.2f}."
         paragraphs.append(text)
     return "\n\n".join(paragraphs)
-
-
-def projected_costs(results: Results) -> dict[str, Costs]:
-    return {row.title: costs for row in ROWS if (costs := costs_of(results, row.name))}
-
-
-def roles(results: Results) -> str:
-    header = ["work", "writer: own work", "each writer: stream", "leader", "its busiest thread"]
-    lines = [
-        [name, *map(number, dataclasses.astuple(costs))]
-        for name, costs in projected_costs(results).items()
-    ]
-    return markdown([*header, "busiest follower", "its busiest thread"], lines)
-
-
-def projection(results: Results) -> str:
-    lines = []
-    for name, costs in projected_costs(results).items():
-        rates = [
-            number(rate, 2) + ("" if cause == WRITERS_LIMIT else " (bottleneck)")
-            for rate, cause in map(costs.throughput, WRITER_COUNTS)
-        ]
-        limit, cause = costs.shared_limit()
-        lines.append([name, *rates, cause, number(limit, 2), str(costs.writers_at_limit())])
-    header = ["projected, per s", *(f"{count} writers" for count in WRITER_COUNTS)]
-    return markdown([*header, "first bottleneck", "its limit", "writers that reach it"], lines)

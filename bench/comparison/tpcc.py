@@ -27,19 +27,21 @@ class Driver(Generator):
         return Progress(totals["seconds"], totals["transactions"], totals["retries"])
 
 
-def driver_command(settings: Settings, ports: Sequence[int]) -> list[object]:
+def driver_command(
+    settings: Settings, ports: Sequence[int], warehouses: int = WAREHOUSES
+) -> list[object]:
     servers = ",".join(f"127.0.0.1:{port}" for port in ports)
     options = [
         f"--servers={servers}",
-        f"--warehouses={WAREHOUSES}",
+        f"--warehouses={warehouses}",
         f"--percent={settings.percent}",
     ]
     return [settings.build / "bin" / "borealis-bench-tpcc", *options]
 
 
-def violated_conditions(system: System) -> list[str]:
+def violated_conditions(system: System, writer: int = WRITERS - 1) -> list[str]:
     """Returns the consistency conditions that do not hold, each with its number of violations."""
-    rows = system.sql((SOURCES / "conditions.sql").read_text(), WRITERS - 1)
+    rows = system.sql((SOURCES / "conditions.sql").read_text(), writer)
     return [f"{condition}: {count}" for condition, count in rows if count != "0"]
 
 
@@ -78,7 +80,8 @@ class TpcC(Workload):
     data = Warehouses()
     writers = WRITERS
 
-    def __init__(self) -> None:
+    def __init__(self, home: bool = False) -> None:
+        self.home = home
         self.expected: dict[str, dict[str, int]] = {}
 
     def totals(self, system: System) -> dict[str, int]:
@@ -90,6 +93,7 @@ class TpcC(Workload):
     def measure(self, trial: Trial) -> Measurement:
         command = driver_command(trial.settings, trial.ports)
         command += [f"--terminals={TERMINALS}", f"--duration={time_limit(trial)}s"]
+        command += ["--home"] if self.home else []
         driver = Driver(command, trial.system.environment())
         measurement = measure_window([driver], trial)
         acknowledged = json.loads(driver.output.splitlines()[-1])

@@ -51,7 +51,7 @@ std::string Inputs::LastName(Phase phase) {
 }
 
 int Inputs::RemoteWarehouse(int home) {
-  if (scale_.warehouses == 1) return home;
+  if (scale_.warehouses == 1 || !scale_.remote) return home;
   const int other = Between(1, scale_.warehouses - 1);
   return other < home ? other : other + 1;
 }

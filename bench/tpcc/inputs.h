@@ -21,8 +21,9 @@ struct Scale {
 
   int warehouses;
   int items;
-  int customers;   // per district, which also starts with this many orders
-  int last_names;  // every district has a customer with each of them
+  int customers;       // per district, which also starts with this many orders
+  int last_names;      // every district has a customer with each of them
+  bool remote = true;  // whether terminals use other warehouses than their own
 };
 
 // Draws values as clauses 2.1.6 and 4.3.2 define them. Not thread-safe.

@@ -29,7 +29,7 @@ std::atomic<bool> stop_requested = false;  // set by signal handlers too
 
 struct Flags {
   config::Param<std::string> servers;
-  config::Param<bool> load;
+  config::Param<bool> load, home, remote;
   config::Param<int64_t> warehouses, percent, terminals;
   config::Param<env::Duration> duration;
 };
@@ -41,6 +41,12 @@ Flags RegisterFlags(config::Registry& r) {
                            .required = true},
                           ""),
       .load = r.Bool({.name = "load", .description = "Fills the empty tables, and exits."}, false),
+      .home =
+          r.Bool({.name = "home", .description = "Keeps each warehouse's terminals on one server."},
+                 false),
+      .remote = r.Bool(
+          {.name = "remote", .description = "Lets payments and order lines use other warehouses."},
+          true),
       .warehouses = r.Int({.name = "warehouses", .description = "Warehouses."}, 4, 1, 10000),
       .percent = r.Int(
           {.name = "percent", .description = "Share of the specified items, customers and orders."},
@@ -102,16 +108,19 @@ Status Drive(const std::vector<std::unique_ptr<Terminal>>& terminals, const Tota
 }
 
 Status Main(const Flags& flags) {
-  const Scale scale(static_cast<int>(*flags.warehouses), static_cast<int>(*flags.percent));
+  Scale scale(static_cast<int>(*flags.warehouses), static_cast<int>(*flags.percent));
   const std::vector<std::string> uris = ServerUris(*flags.servers);
   if (uris.empty()) return InvalidArgument("--servers is empty");
   if (*flags.load) return Load(uris[0], scale);
+  scale.remote = *flags.remote;
   Totals totals;
   std::vector<std::unique_ptr<Terminal>> terminals;
   for (int i = 0; i < *flags.terminals; ++i) {
-    // The terminals of a warehouse go to different servers, so no server has rows to itself.
+    // Without --home the terminals of a warehouse go to different servers.
     const int turn = i / scale.warehouses, warehouse = i % scale.warehouses + 1;
-    const size_t server = static_cast<size_t>(turn + warehouse) % uris.size();
+    const size_t home =
+        static_cast<size_t>(warehouse - 1) * uris.size() / static_cast<size_t>(scale.warehouses);
+    const size_t server = *flags.home ? home : static_cast<size_t>(turn + warehouse) % uris.size();
     ASSIGN_OR_RETURN(auto session, sql_client::PreparedSession::Open(uris[server]));
     terminals.push_back(std::make_unique<Terminal>(std::move(session), scale, warehouse, &totals));
     RETURN_IF_ERROR(terminals.back()->Prepare());

@@ -42,6 +42,11 @@ enum class Mutant : uint8_t {
   kLeaseUsedAfterEnd,
   kCommitIgnoresHolders,
   kNewLeaderIgnoresLeases,
+  kLoanNotAwaited,
+  kLoanWithoutLocks,
+  kLoanEndsWhileHeld,
+  kLoanLeavesNoTrace,
+  kSpanIncludesLockedKeys,
 };
 
 #ifdef BOREALIS_MUTANTS

@@ -95,8 +95,10 @@ void Arbiter::OnMessage(Incarnation from, const wire::LockMessage& message) {
   } else if (message.type == Type::kReported && table != tables_.end()) {
     table->second.unreported.erase(from);
     Unpark(&table->second);
+  } else if (message.type >= Type::kReturnSpan && table != tables_.end()) {
+    OnSpanMessage(from, message, &table->second);
   } else if (message.type == Type::kPing) {
-    Send(from, {.type = Type::kPong});
+    Send(from, {.type = Type::kPong, .request = log_->level()});
   } else if (message.type == Type::kList) {
     StartSurvey(from, message);
   } else if (message.type == Type::kSurveyed && surveys_.contains(message.request)) {
@@ -109,23 +111,21 @@ void Arbiter::OnMessage(Incarnation from, const wire::LockMessage& message) {
 void Arbiter::Declare(const Owner& owner, const wire::LockMessage& message) {
   bool lost = false;
   for (const LockItem& item : message.items) {
-    const TableId id = wire::LockedTable(item.key);
-    Table& table = tables_[id];
     if (!wire::IsRowLock(item.kind) && !queues_.Covers(owner, item.key, item.kind)) {
       lost |= queues_.HasConflict(owner.session, item.key, item.kind);
     }
     const bool delegated =
-        wire::IsRowLock(item.kind) && table.delegate == owner.session.incarnation;
-    // Unless the table is being returned, the declaration has crossed the delegation.
+        wire::IsRowLock(item.kind) && GrantorOf(item.key) == owner.session.incarnation;
+    // Unless the key is being handed over, the declaration has crossed the delegation.
     if (delegated && !message.table) continue;
     queues_.Hold(owner, item);
-    if (!delegated) NeedsWriters({.items = {item}}, &table);
+    if (!delegated) NeedsWriters(owner.session.incarnation, item);
   }
   if (lost) Send(owner.session.incarnation, {.type = Type::kLost, .owner = owner.number});
 }
 
 void Arbiter::Welcome(Incarnation writer) {
-  Send(writer, {.type = Type::kWelcome});
+  Send(writer, {.type = Type::kWelcome, .request = log_->level()});
   for (auto& [id, table] : tables_) {
     if (table.rows_in_use) Send(writer, {.type = Type::kRowsInUse, .table = id});
     if (!table.marked) continue;
@@ -154,6 +154,9 @@ void Arbiter::Forget(Incarnation writer) {
   }
   for (auto& [id, table] : tables_) {
     table.unreported.erase(writer);
+    for (auto span = table.spans.begin(); span != table.spans.end();) {
+      span = span->second.writer == writer ? EndSpan(&table, span) : std::next(span);
+    }
     if (table.delegate != writer) continue;
     table.delegate = {};
     table.recalled = false;
@@ -187,7 +190,8 @@ void Arbiter::TidyTables() {
       table.marked = false;
       Broadcast(Type::kUnmark, id);
     }
-    if (table.rows_in_use && quiet && !table.delegate && now_ - table.asked_at > kIdleMax) {
+    const bool delegated = table.delegate || !table.spans.empty();
+    if (table.rows_in_use && quiet && !delegated && now_ - table.asked_at > kIdleMax) {
       table.asked_at = now_;
       table.rows_in_use = false;
       queues_.VisitRows(wire::TableLockKey(id), [&in_use = table.rows_in_use](auto&&...) {
@@ -207,6 +211,7 @@ void Arbiter::Tick(Milliseconds elapsed) {
   ExpelSilentWriters();
   Serve();
   CheckDeadlocks();
+  TickSpans();
   TidyTables();
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/locks/queues.h"
+#include "common/locks/span_finder.h"
 
 namespace borealis::locks {
 
@@ -22,6 +23,7 @@ class LogView {
  public:
   virtual ~LogView() = default;
   virtual Version version() const = 0;
+  virtual uint32_t level() const = 0;
   // Returns the writers that are not fenced, in ascending order.
   virtual std::vector<Incarnation> LiveWriters() const = 0;
   virtual bool HasCommitted(const TxnId& txn) const = 0;
@@ -42,8 +44,9 @@ class Arbiter {
   // How long a new leader waits for declarations, and others wait for a silent writer.
   static constexpr Milliseconds kSilenceMax{1000};
 
-  // Borrows the view.
-  explicit Arbiter(LogView* log) : log_(log) {}
+  // Borrows the view. SpanFinder::Find() explains `span_evidence`.
+  explicit Arbiter(LogView* log, int span_evidence = 16)
+      : log_(log), span_evidence_(span_evidence) {}
 
   void OnFrame(const wire::LockFrame& frame);
   // Releases the locks of a transaction that has just committed, if its writer has announced it.
@@ -57,6 +60,12 @@ class Arbiter {
   uint64_t expulsions() const { return expulsions_; }
 
  private:
+  // A wait that has lasted so long stays at the arbiter, because it may be part of a deadlock.
+  static constexpr Milliseconds kShortWait{100};
+  // A transaction with so many row locks may change further rows without one. The writer of a span
+  // would not hear of those, so its tables have no spans.
+  static constexpr size_t kBulkLocks = 1024;
+
   struct Writer {
     uint64_t epoch = 0;
     Milliseconds heard{};
@@ -66,11 +75,17 @@ class Arbiter {
   struct Request {
     wire::LockMessage message;
     size_t next = 0;      // the items before it are granted
-    bool queued = false;  // for the item `next`; else parked at its table
+    bool queued = false;  // for the item `next`; else parked
+    TableId parked_at = {};
     Milliseconds since{};
     Milliseconds check_at{};  // of the next deadlock check
     bool checked = false;
     uint64_t arrival = 0;
+  };
+  // A key of a span that the arbiter grants for the time being.
+  struct Loan {
+    bool granted = false;  // by the span's writer
+    Milliseconds until{};
   };
   struct Table {
     // Row locks.
@@ -80,10 +95,13 @@ class Arbiter {
     Incarnation last_asker;
     Milliseconds asked_at{};
     Milliseconds delegable_at{};  // if nobody but last_asker asks until then
+    Spans<DelegatedSpan> spans;   // empty while there is a delegate
+    std::map<Bytes, Loan, std::less<>> loans;
+    SpanFinder finder;
     // Table locks.
     bool marked = false;
     std::set<Incarnation> unreported;  // have not answered the mark
-    // Requests that wait for the delegate or for reports, in the order of their arrival.
+    // Requests that wait for the delegate, loans or reports, in the order of their arrival.
     std::vector<Owner> parked;
   };
   // A kList that waits for the writers' locks.
@@ -106,8 +124,10 @@ class Arbiter {
   void TidyTables();
   // arbiter_requests.cc
   void Acquire(const Owner& owner, const wire::LockMessage& message);
-  // Returns whether the request has to be parked, and asks the writers for what it needs.
-  bool NeedsWriters(const wire::LockMessage& message, Table* table);
+  void NoteAsker(Incarnation writer, const std::vector<LockItem>& rows);
+  // Returns whether the item cannot be granted yet, and asks the writers for what it needs.
+  bool NeedsWriters(Incarnation asker, const LockItem& item);
+  void ParkOrAdvance(const Owner& owner);
   void Advance(const Owner& owner);
   void Answer(const Owner& owner, wire::LockMessage answer);
   wire::LockMessage Grant(const wire::LockMessage& request);
@@ -116,6 +136,18 @@ class Arbiter {
   void Unpark(Table* table);
   void Serve();
   void Delegate(TableId id, Table* table);
+  // arbiter_spans.cc
+  // Returns the writer that grants the row's locks; none if the arbiter does, or has asked to.
+  Incarnation GrantorOf(ByteView key) const;
+  bool NeedsLoan(Incarnation asker, const LockItem& item, Table* table);
+  void OnSpanMessage(Incarnation from, const wire::LockMessage& message, Table* table);
+  static Spans<DelegatedSpan>::iterator EndSpan(Table* table, Spans<DelegatedSpan>::iterator span);
+  void TickSpans();
+  bool HasRangeLock(TableId id) const;
+  void RecallSpans(TableId id, Table* table);
+  void KeepLoansFor(const wire::LockMessage& dropped);
+  void DelegateSpans(TableId id, Table* table);
+  void EndLoans(TableId id, Table* table);
   // arbiter_waits.cc
   std::vector<Session> BlockersOf(const Session& session, bool holders_only) const;
   void CheckDeadlocks();
@@ -129,6 +161,8 @@ class Arbiter {
   void FinishSurveys();
 
   LogView* const log_;
+  const int span_evidence_;
+  bool sampling_ = false;  // for spans
   Milliseconds now_{};
   bool open_ = false;  // writers have had their time to declare
   std::map<Incarnation, Writer> writers_;

@@ -1,8 +1,10 @@
 // The way of a lock request through the arbiter: parked, queued, answered.
+#include <algorithm>
 #include <utility>
 
 #include "common/base/mutant.h"
 #include "common/locks/arbiter.h"
+#include "common/wire/keys.h"
 
 namespace borealis::locks {
 
@@ -15,31 +17,51 @@ void Arbiter::Acquire(const Owner& owner, const wire::LockMessage& message) {
     requests_.emplace(owner, Request{.message = message});
     return Answer(owner, Grant(message));
   }
-  const TableId id = wire::LockedTable(message.items[0].key);
-  Table& table = tables_[id];
   const bool rows = wire::IsRowLock(message.items[0].kind);
   if (rows) {
-    // The request has crossed the delegation. The writer decides it when that arrives.
-    if (table.delegate == from) return;
-    if (table.last_asker && table.last_asker != from) table.delegable_at = now_ + kSilenceMax;
-    table.last_asker = from;
-    table.asked_at = now_;
+    // The request has crossed a delegation. The writer decides it again when that arrives.
+    const auto is_own = [&](const LockItem& item) { return GrantorOf(item.key) == from; };
+    if (std::ranges::any_of(message.items, is_own)) return KeepLoansFor(message);
+    NoteAsker(from, message.items);
   }
   requests_.emplace(owner, Request{.message = message, .since = now_, .arrival = ++counter_});
-  if (NeedsWriters(message, &table)) return table.parked.push_back(owner);
-  Advance(owner);
-  if (rows && now_ >= table.delegable_at) Delegate(id, &table);
+  ParkOrAdvance(owner);
+  if (!rows) return;
+  for (const LockItem& item : message.items) {
+    auto& [id, table] = *tables_.find(wire::LockedTable(item.key));
+    if (now_ >= table.delegable_at && !table.delegate && table.spans.empty()) Delegate(id, &table);
+  }
 }
 
-bool Arbiter::NeedsWriters(const wire::LockMessage& message, Table* table) {
-  const LockItem& item = message.items[0];
+// The keys that one statement has in an index tend to be neighbors, so they count as one sample.
+void Arbiter::NoteAsker(Incarnation writer, const std::vector<LockItem>& rows) {
+  constexpr int kSamplesOfRequestMax = 8;
+  ByteView index;
+  int samples = 0;
+  for (const LockItem& row : rows) {
+    if (index == wire::IndexPrefixOf(row.key)) continue;
+    index = wire::IndexPrefixOf(row.key);
+    Table& table = tables_[wire::LockedTable(row.key)];
+    if (table.last_asker && table.last_asker != writer) table.delegable_at = now_ + kSilenceMax;
+    table.last_asker = writer;
+    table.asked_at = now_;
+    if (rows.size() >= kBulkLocks && samples == 0) RecallSpans(wire::LockedTable(row.key), &table);
+    if (++samples <= kSamplesOfRequestMax && sampling_ &&
+        FindSpan(table.spans, row.key) == table.spans.end()) {
+      table.finder.Note(row.key, writer, now_);
+    }
+  }
+}
+
+bool Arbiter::NeedsWriters(Incarnation asker, const LockItem& item) {
   const TableId id = wire::LockedTable(item.key);
+  Table* const table = &tables_[id];
   if (wire::IsRowLock(item.kind)) {
     if (!std::exchange(table->rows_in_use, true)) Broadcast(Type::kRowsInUse, id);
     if (table->delegate && !std::exchange(table->recalled, true)) {
       Send(table->delegate, {.type = Type::kRecall, .table = id});
     }
-    return table->delegate && !MutantIs(Mutant::kRecallNotAwaited);
+    return table->delegate ? !MutantIs(Mutant::kRecallNotAwaited) : NeedsLoan(asker, item, table);
   }
   // Until the arbiter opens, Welcome() sends the marks.
   if (wire::IsStrongLock(item.kind) && !std::exchange(table->marked, true) && open_) {
@@ -49,14 +71,20 @@ bool Arbiter::NeedsWriters(const wire::LockMessage& message, Table* table) {
   return !table->unreported.empty() && !MutantIs(Mutant::kWeakLocksNotAwaited);
 }
 
-void Arbiter::Unpark(Table* table) {
-  for (const Owner& owner : std::exchange(table->parked, {})) {
-    if (NeedsWriters(requests_.at(owner).message, table)) {
-      table->parked.push_back(owner);
-    } else {
-      Advance(owner);
-    }
+// Asks for all that the request needs at once, and parks it at the first table that is not ready.
+void Arbiter::ParkOrAdvance(const Owner& owner) {
+  Request& request = requests_.at(owner);
+  const LockItem* missing = nullptr;
+  for (const LockItem& item : request.message.items) {
+    if (NeedsWriters(owner.session.incarnation, item) && missing == nullptr) missing = &item;
   }
+  if (missing == nullptr) return Advance(owner);
+  request.parked_at = wire::LockedTable(missing->key);
+  tables_.at(request.parked_at).parked.push_back(owner);
+}
+
+void Arbiter::Unpark(Table* table) {
+  for (const Owner& owner : std::exchange(table->parked, {})) ParkOrAdvance(owner);
 }
 
 void Arbiter::Advance(const Owner& owner) {
@@ -131,7 +159,7 @@ void Arbiter::Cancel(const Owner& owner) {
   const auto request = requests_.extract(owner);
   if (request.empty()) return;
   queues_.Dequeue(owner);
-  const auto table = tables_.find(wire::LockedTable(request.mapped().message.items[0].key));
+  const auto table = tables_.find(request.mapped().parked_at);
   if (table != tables_.end()) std::erase(table->second.parked, owner);
 }
 
@@ -146,10 +174,9 @@ void Arbiter::Serve() {
 }
 
 // The writer has a copy of all its locks, so the arbiter only has to forget them. It decides the
-// requests that are dropped here again. One that has waited for long stays: it may be a deadlock.
+// requests that are dropped here again.
 void Arbiter::Delegate(TableId id, Table* table) {
-  constexpr Milliseconds kRetry{100};
-  table->delegable_at = now_ + kRetry;
+  table->delegable_at = now_ + kShortWait;
   const Incarnation writer = table->last_asker;
   bool alone = true;
   queues_.VisitRows(wire::TableLockKey(id), [&](const Owner& holder, ByteView, LockKind) {
@@ -158,15 +185,15 @@ void Arbiter::Delegate(TableId id, Table* table) {
   });
   std::vector<Owner> dropped;
   for (const auto& [owner, request] : requests_) {
-    const LockItem& item = request.message.items[0];
-    if (!wire::IsRowLock(item.kind) || wire::LockedTable(item.key) != id) continue;
-    alone = alone && owner.session.incarnation == writer && now_ - request.since < kRetry;
+    if (!HasRowOf(request.message.items, id)) continue;
+    alone = alone && owner.session.incarnation == writer && now_ - request.since < kShortWait;
     dropped.push_back(owner);
   }
   if (!alone) return;
   for (const Owner& owner : dropped) Cancel(owner);
   queues_.DropRows(id);
   table->delegate = writer;
+  table->finder = {};
   Send(writer, {.type = Type::kDelegate, .table = id});
 }
 

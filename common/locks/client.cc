@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "common/base/check.h"
-#include "common/base/checksum.h"
 #include "common/base/mutant.h"
+#include "common/wire/level.h"
 
 namespace borealis::locks {
 
@@ -63,13 +63,16 @@ void Client::Acquire(const Owner& owner, LockRequest request,
   requests_.emplace_hint(requests_.end(), id,
                          Pending{owner, std::move(request), std::move(done), now_});
   Route(id);
+  Serve();
 }
 
+// Starts the request's next stage.
 void Client::Route(uint64_t id) {
   Pending& pending = requests_.at(id);
   const LockRequest& request = pending.request;
-  const LockItem& first = request.items[0];
+  const LockItem& first = request.items[pending.begin];
   const TableId table = wire::LockedTable(first.key);
+  pending.end = request.items.size();
   if (request.policy == wire::LockPolicy::kCheck) {
     if (state_ != State::kWelcome) return;
     pending.place = Place::kChecking;
@@ -77,17 +80,40 @@ void Client::Route(uint64_t id) {
   }
   if (request.policy != wire::LockPolicy::kAwaitOwners) {
     const std::optional<Version> version = TryWeakLock(pending.owner, table, first.kind);
-    if (version) return Finish(id, {.version = *version});
+    if (version) return FinishStage(id, {.version = *version});
   }
-  if (const auto delegation = delegated_.find(table);
-      delegation != delegated_.end() && wire::IsRowLock(first.kind)) {
-    delegation->second.used = now_;
-    pending.place = Place::kHere;
-    return Advance(id);
+  for (pending.end = pending.begin; pending.end < request.items.size(); ++pending.end) {
+    const auto& [key, kind] = request.items[pending.end];
+    if (!wire::IsRowLock(kind) || wire::LockedTable(key) != table || DelegationOf(key) == nullptr)
+      break;
   }
+  if (pending.end == pending.begin) return RouteToLeader(id);
+  pending.place = Place::kHere;
+  Advance(id);
+}
+
+// The stage reaches to the last item that the leader has to grant. Keys of own spans in between are
+// lent, since the locks must be taken in order and each further stage would cost a round trip.
+void Client::RouteToLeader(uint64_t id) {
   if (state_ != State::kWelcome) return;
+  Pending& pending = requests_.at(id);
+  const std::vector<LockItem>& items = pending.request.items;
+  const TableId first = wire::LockedTable(items[pending.begin].key);
+  size_t remote = 1;
+  pending.end = pending.begin + 1;
+  for (size_t i = pending.end; i < items.size(); ++i) {
+    const TableId table = wire::LockedTable(items[i].key);
+    if (table != first && (level_ < wire::kLevel3 || delegated_.contains(table))) break;
+    if (DelegationOf(items[i].key) != nullptr) continue;
+    pending.end = i + 1;
+    ++remote;
+  }
+  if (remote < pending.stage().size()) {
+    displaced_.insert(id);  // so that older waiters for those keys stay ahead
+    return Lend(pending.stage());
+  }
   pending.place = Place::kAtLeader;
-  AskLeader(&pending, request.policy);
+  AskLeader(&pending, pending.request.policy);
 }
 
 void Client::AskLeader(Pending* pending, wire::LockPolicy policy) {
@@ -101,75 +127,111 @@ void Client::AskLeader(Pending* pending, wire::LockPolicy policy) {
            .request = pending->sent_as,
            .version = request.snapshot,
            .milliseconds = static_cast<uint32_t>(std::max<int64_t>(until_check.count(), 0)),
-           .items = request.items});
+           .items = {pending->stage().begin(), pending->stage().end()}});
 }
 
 void Client::Advance(uint64_t id) {
   Pending& pending = requests_.at(id);
   const LockRequest& request = pending.request;
-  for (; pending.next < request.items.size(); ++pending.next) {
+  for (; pending.next < pending.end; ++pending.next) {
     const LockItem& item = request.items[pending.next];
     if (request.policy == wire::LockPolicy::kSkip && request.snapshot &&
-        LastCommit(item) > request.snapshot) {
-      return Finish(id, {.outcome = wire::LockOutcome::kChanged});
+        commits_.Find(item).last > request.snapshot) {
+      return FinishStage(id, {.outcome = wire::LockOutcome::kChanged});
     }
     if (queues_.TryLock(pending.owner, item)) continue;
     if (request.policy == wire::LockPolicy::kWait) return queues_.Enqueue(pending.owner, item);
-    return Finish(id, {.outcome = wire::LockOutcome::kBusy});
+    return FinishStage(id, {.outcome = wire::LockOutcome::kBusy});
   }
   FinishHere(id);
 }
 
 void Client::FinishHere(uint64_t id) {
   Pending& pending = requests_.at(id);
-  const LockRequest& request = pending.request;
+  const Version snapshot = pending.request.snapshot;
   LockAnswer answer;
-  const TableId table = wire::LockedTable(request.items[0].key);
-  answer.version = std::max(delegated_.at(table).since, forgotten_);
-  // Only the certifier knows what was committed before the delegation, or is forgotten here.
-  if (request.snapshot && request.snapshot < answer.version &&
-      !MutantIs(Mutant::kDelegateTrustsOldSnapshot)) {
+  Version unknown;
+  for (const LockItem& item : pending.stage()) {
+    Delegation& delegation = *DelegationOf(item.key);
+    delegation.used = now_;
+    ++delegation.grants;
+    delegation.debt = std::max(delegation.debt - 1, 0);
+    const RecentCommits::Answer commits = commits_.Find(item);
+    unknown = std::max({unknown, delegation.since, commits.unknown});
+    answer.version = std::max({answer.version, unknown, commits.last});
+    if (!snapshot || commits.last <= snapshot || !answer.items.empty()) continue;
+    answer.items = {item};
+    answer.changed_by = incarnation_;
+    answer.changed_at = commits.last;
+  }
+  // Only the certifier knows what was committed before the delegation or during a loan, or is
+  // forgotten here.
+  if (snapshot && snapshot < unknown && !MutantIs(Mutant::kDelegateTrustsOldSnapshot)) {
     pending.place = Place::kChecking;
     return AskLeader(&pending, wire::LockPolicy::kCheck);
   }
-  for (const LockItem& item : request.items) {
-    const Version last = LastCommit(item);
-    answer.version = std::max(answer.version, last);
-    if (!request.snapshot || last <= request.snapshot || !answer.items.empty()) continue;
-    answer.items = {item};
-    answer.changed_by = incarnation_;
-    answer.changed_at = last;
+  FinishStage(id, std::move(answer));
+}
+
+void Client::FinishStage(uint64_t id, LockAnswer answer) {
+  const auto request = requests_.find(id);
+  Pending& pending = request->second;
+  if (answer.outcome == wire::LockOutcome::kGranted) {
+    const Version version = std::max(answer.version, pending.granted.version);
+    if (pending.granted.items.empty()) pending.granted = std::move(answer);
+    pending.granted.version = version;
+    pending.begin = pending.next = pending.end;
+    pending.place = Place::kUnsent;
+    pending.sent_as = 0;
+    if (pending.end < pending.request.items.size()) return void(displaced_.insert(id));
+    answer = std::move(pending.granted);
+  } else {
+    Abandon(&pending);
   }
-  Finish(id, std::move(answer));
-}
-
-void Client::Finish(uint64_t id, LockAnswer answer) {
-  Pending pending = std::move(requests_.extract(id).mapped());
   owners_.at(pending.owner.number).request = 0;
-  if (answer.outcome != wire::LockOutcome::kGranted) Withdraw(&pending);
-  pending.done(std::move(answer));
+  requests_.extract(request).mapped().done(std::move(answer));
 }
 
-// Gives back what the request was granted so far, and what may be on its way.
+// Gives back what the stage was granted so far, and what may be on its way.
 void Client::Withdraw(Pending* pending) {
-  const std::vector<LockItem>& items = pending->request.items;
+  const std::span<const LockItem> items = pending->stage();
   if (pending->place == Place::kAtLeader || pending->place == Place::kChecking) {
     SendFor(pending->owner, {.type = Type::kCancel});
     if (pending->request.policy != wire::LockPolicy::kAwaitOwners) {
-      SendFor(pending->owner, {.type = Type::kRelease, .items = items});
+      SendFor(pending->owner, {.type = Type::kRelease, .items = {items.begin(), items.end()}});
     }
   }
   queues_.Dequeue(pending->owner);
-  for (size_t i = 0; i < pending->next; ++i) queues_.Release(pending->owner, items[i]);
+  for (const LockItem& item : items.first(pending->next - pending->begin)) {
+    queues_.Release(pending->owner, item);
+  }
   pending->place = Place::kUnsent;
-  pending->next = 0;
+  pending->next = pending->end = pending->begin;
   pending->sent_as = 0;
+}
+
+// Gives back the earlier stages as well.
+void Client::Abandon(Pending* pending) {
+  Withdraw(pending);
+  std::vector<LockItem>& held = pending->request.items;
+  held.resize(pending->begin);
+  for (const LockItem& item : held) queues_.Release(pending->owner, item);
+  if (held.empty() || !owners_.at(pending->owner.number).known) return;
+  SendFor(pending->owner, {.type = Type::kRelease, .items = std::move(held)});
+}
+
+void Client::Displace(const std::function<bool(const Pending&)>& which) {
+  for (auto& [id, pending] : requests_) {
+    if (!which(pending)) continue;
+    Withdraw(&pending);
+    displaced_.insert(id);
+  }
 }
 
 void Client::Cancel(const Owner& owner) {
   const uint64_t id = std::exchange(owners_.at(owner.number).request, 0);
   if (id == 0) return;
-  Withdraw(&requests_.at(id));
+  Abandon(&requests_.at(id));
   requests_.erase(id);
   Serve();
 }
@@ -177,7 +239,9 @@ void Client::Cancel(const Owner& owner) {
 void Client::HoldRange(const Owner& owner, const LockItem& range) {
   queues_.Hold(owner, range);
   if (delegated_.contains(wire::LockedTable(range.key))) return;
+  ReturnSpansOf(wire::LockedTable(range.key));
   SendFor(owner, {.type = Type::kDeclare, .items = {range}});
+  Serve();
 }
 
 void Client::Release(const Owner& owner, const std::vector<LockItem>& items) {
@@ -200,11 +264,11 @@ void Client::Committing(const Owner& owner, uint64_t sequence) {
 void Client::Close(const Owner& owner, Version committed, bool complete) {
   Cancel(owner);
   if (committed) {
-    if (!complete) forgotten_ = std::max(forgotten_, committed);
+    if (!complete) commits_.NoteUnknown(committed);
     undelegated_ = std::max(undelegated_, committed);
     queues_.VisitOwner(owner, [&](const Owner&, ByteView key, LockKind kind) {
-      if (wire::IsRowLock(kind) && delegated_.contains(wire::LockedTable(key))) {
-        NoteCommit(key, kind, committed);
+      if (wire::IsRowLock(kind) && DelegationOf(key) != nullptr) {
+        commits_.NoteCommit(key, kind, committed);
       }
       return true;
     });
@@ -227,37 +291,18 @@ void Client::Close(const Owner& owner, Version committed, bool complete) {
   Serve();
 }
 
+// Displaced requests come first, so that they get back the rows which they had.
 void Client::Serve() {
-  for (const Owner& owner : queues_.Serve()) {
-    const uint64_t id = owners_.at(owner.number).request;
-    ++requests_.at(id).next;
-    Advance(id);
+  for (;;) {
+    while (!displaced_.empty()) Route(displaced_.extract(displaced_.begin()).value());
+    const std::vector<Owner> served = queues_.Serve();
+    if (served.empty()) return;
+    for (const Owner& owner : served) {
+      const uint64_t id = owners_.at(owner.number).request;
+      ++requests_.at(id).next;
+      Advance(id);
+    }
   }
-}
-
-void Client::NoteCommit(ByteView key, LockKind kind, Version committed) {
-  constexpr size_t kNotesMax = 1 << 15;  // about 3 MiB
-  const uint64_t hash = Hash64(key);
-  Version& newest = commits_[hash][static_cast<size_t>(kind) - 1];
-  newest = std::max(newest, committed);
-  noted_.emplace_back(committed, hash);
-  if (noted_.size() <= kNotesMax) return;
-  const auto [version, oldest] = noted_.front();
-  noted_.pop_front();
-  const auto found = commits_.find(oldest);
-  if (found == commits_.end() || std::ranges::max(found->second) > version) return;
-  commits_.erase(found);
-  forgotten_ = std::max(forgotten_, version);
-}
-
-Version Client::LastCommit(const LockItem& item) const {
-  Version last;
-  const auto found = commits_.find(Hash64(item.key));
-  if (found == commits_.end()) return last;
-  for (size_t i = 0; i < found->second.size(); ++i) {
-    if ((wire::ConflictingKinds(item.kind) >> i & 1) != 0) last = std::max(last, found->second[i]);
-  }
-  return last;
 }
 
 }  // namespace borealis::locks

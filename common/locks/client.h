@@ -1,29 +1,29 @@
 // A writer's side of row and table locks: docs/design/row-and-table-locks.md.
 //
 // The client keeps a copy of every lock that its transactions hold. It grants weak table locks, and
-// the row locks of tables that are delegated to it, without a message; it asks the leader for all
-// others. It is pure: its user carries the frames and calls Tick(). Not thread-safe.
+// the row locks of tables and spans that are delegated to it, without a message; it asks the leader
+// for all others. It is pure: its user carries the frames and calls Tick(). Not thread-safe.
 #pragma once
 
-#include <array>
 #include <chrono>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
-#include <unordered_map>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "common/locks/queues.h"
+#include "common/locks/recent_commits.h"
+#include "common/locks/spans.h"
 
 namespace borealis::locks {
 
 using Milliseconds = std::chrono::milliseconds;
 
 struct LockRequest {
-  std::vector<LockItem> items;  // row locks of one table, or one table lock; none is covered yet
+  std::vector<LockItem> items;  // row locks, or one table lock; none is covered yet
   wire::LockPolicy policy = wire::LockPolicy::kWait;
   Version snapshot = {};  // at which the rows were read; none if they were not
   Milliseconds deadlock_timeout{1000};
@@ -39,6 +39,13 @@ struct LockAnswer {
   Incarnation changed_by = {};
   Version changed_at = {};
   std::vector<uint64_t> cycle = {};
+};
+
+struct SpanUse {
+  Bytes end;
+  Milliseconds began{};
+  uint64_t grants = 0;  // of keys, without a message
+  uint64_t loans = 0;
 };
 
 class Client {
@@ -59,6 +66,9 @@ class Client {
   void Cancel(const Owner& owner);
   // Takes a range (ranges.h) without a wait, whatever others hold in it.
   void HoldRange(const Owner& owner, const LockItem& range);
+  // Makes this writer's row locks in the table known to the leader, which recalls the other
+  // writers' spans if one owner has many. They would miss the rows that it changes without a lock.
+  void ShowBulkLocks(TableId table);
   void Release(const Owner& owner, const std::vector<LockItem>& items);
   // Lets the leader release the owner's locks when this transaction commits. The owner must not ask
   // for more, and is closed as usual.
@@ -70,6 +80,8 @@ class Client {
   bool IsLost(const Owner& owner) const { return owners_.at(owner.number).lost; }
   // Returns whether any writer takes row locks in the table.
   bool RowsInUse(TableId table) const { return rows_in_use_.contains(table); }
+  // Returns whether this writer grants some of the table's row locks itself.
+  bool GrantsRowsOf(TableId table) const;
   // Returns the leader's version as last heard. A strong lock that conflicts with a lock granted
   // now commits before it or after the release, unless one of the two is lost.
   Version leader_version() const { return leader_version_; }
@@ -104,8 +116,14 @@ class Client {
     return requests_.empty() ? Milliseconds() : now_ - requests_.begin()->second.since;
   }
   uint64_t requests_sent() const { return requests_sent_; }
+  uint64_t keys_lent() const { return keys_lent_; }
+  size_t span_count() const { return spans_.size(); }
+  // Returns the spans and, under the keys of their table locks, the tables delegated to it.
+  Spans<SpanUse> Delegations() const;
 
  private:
+  static constexpr Milliseconds kLocalWaitMax{100};
+
   enum class State : uint8_t { kOffline, kDeclared, kWelcome };
   // kChecking: granted here, and the leader is asked whether the rows changed.
   enum class Place : uint8_t { kUnsent, kHere, kChecking, kAtLeader };
@@ -120,18 +138,26 @@ class Client {
     // when the leader asks for table locks.
     std::vector<std::pair<TableId, LockKind>> weak = {};
   };
+  // A request is granted in stages: runs of its items that are all decided in one place.
   struct Pending {
     Owner owner;
     LockRequest request;
     std::function<void(LockAnswer)> done;
     Milliseconds since{};
     Place place = Place::kUnsent;
-    size_t next = 0;       // the items before it were granted here
-    uint64_t sent_as = 0;  // the number of its last message
+    size_t begin = 0;  // of the stage; the items before it are held
+    size_t next = 0;   // the stage's items before it were granted here
+    size_t end = 0;
+    uint64_t sent_as = 0;     // the number of its last message
+    LockAnswer granted = {};  // sums up the earlier stages
+    std::span<const LockItem> stage() const {
+      return std::span(request.items).subspan(begin, end - begin);
+    }
   };
-  struct Delegation {
+  struct Delegation : SpanUse {
     Version since;
     Milliseconds used{};
+    int debt = 0;  // what recent loans have cost, less what grants have saved since
   };
   struct PendingList {
     Listed done;
@@ -144,14 +170,26 @@ class Client {
   void RequestOutput();
   void SendFor(const Owner& owner, wire::LockMessage message);
   void Route(uint64_t id);
+  void RouteToLeader(uint64_t id);
   void Advance(uint64_t id);
   void FinishHere(uint64_t id);
   void AskLeader(Pending* pending, wire::LockPolicy policy);
-  void Finish(uint64_t id, LockAnswer answer);
+  void FinishStage(uint64_t id, LockAnswer answer);
   void Withdraw(Pending* pending);
+  void Abandon(Pending* pending);
+  // Withdraws the present stages of these requests. Serve() decides them again, oldest first.
+  void Displace(const std::function<bool(const Pending&)>& which);
   void Serve();
-  Version LastCommit(const LockItem& item) const;
-  void NoteCommit(ByteView key, LockKind kind, Version committed);
+  // client_spans.cc
+  // Returns null unless this writer grants the row's locks.
+  Delegation* DelegationOf(ByteView key);
+  Delegation NewDelegation() const;
+  void OnSpanMessage(const wire::LockMessage& message);
+  void DisplaceMisplaced();
+  void Lend(std::span<const LockItem> items, Milliseconds at_least = {});
+  void ReturnSpan(Spans<Delegation>::iterator span, bool contested = false);
+  void ReturnSpansOf(TableId table);
+  void ReturnOldSpans();
   // client_link.cc: the leader's messages
   void OnMessage(const wire::LockMessage& message);
   void OnAnswer(const wire::LockMessage& message);
@@ -159,10 +197,9 @@ class Client {
   void OnSurvey(const wire::LockMessage& survey);
   uint64_t StartList(Listed done, wire::LockPolicy policy);
   void EnterWeakLocks();
-  void Reroute(const std::function<bool(const Pending&)>& which);
   void Declare(const std::function<void(const Queues::Visitor&)>& visit, TableId returned = {});
   void Return(TableId table);
-  void ReturnTablesWaitedFor(Milliseconds wait);
+  void PassWaitsToLeader(Milliseconds wait);
 
   const Incarnation incarnation_;
   const std::function<void()> on_output_;
@@ -178,24 +215,24 @@ class Client {
   Version leader_version_;
   Version unmarked_version_;  // covers the commits of past holders of strong locks
   bool knows_marks_ = false;
+  uint64_t level_ = 0;  // in force, as the leader has said
 
   uint64_t counter_ = 0;  // numbers owners, requests and lists
   uint64_t requests_sent_ = 0;
+  uint64_t keys_lent_ = 0;
   Queues queues_;
   std::map<uint64_t, OwnerState> owners_;
   std::map<uint64_t, Pending> requests_;  // oldest first
+  std::set<uint64_t> displaced_;          // of them; empty between calls
   std::map<uint64_t, PendingList> lists_;
   std::map<TableId, Delegation> delegated_;
+  Spans<Delegation> spans_;
+  std::set<Bytes, std::less<>> lent_;  // keys of the spans that the leader grants
   std::set<TableId> marked_;
   std::set<TableId> rows_in_use_;
 
-  // The newest commit of this writer under each row lock mode, by the key's hash. It answers for
-  // delegated tables what the certifier answers for others. Commits up to forgotten_ may be
-  // missing, and so may those up to undelegated_ in tables that were not delegated then.
-  std::unordered_map<uint64_t, std::array<Version, 4>> commits_;
-  std::deque<std::pair<Version, uint64_t>> noted_;
-  Version forgotten_;
-  Version undelegated_;
+  RecentCommits commits_;
+  Version undelegated_;  // commits_ lacks the commits up to it to keys that were not delegated then
 };
 
 }  // namespace borealis::locks

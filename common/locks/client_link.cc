@@ -51,18 +51,9 @@ void Client::Disconnect() {
   outbox_.clear();
   release_due_ = false;
   delegated_.clear();
+  spans_.clear();
+  lent_.clear();
   for (auto& [id, pending] : requests_) Withdraw(&pending);
-}
-
-// Decides the requests again, oldest first.
-void Client::Reroute(const std::function<bool(const Pending&)>& which) {
-  std::vector<uint64_t> ids;
-  for (auto& [id, pending] : requests_) {
-    if (!which(pending)) continue;
-    Withdraw(&pending);
-    ids.push_back(id);
-  }
-  for (const uint64_t id : ids) Route(id);
 }
 
 bool Client::OnFrame(const wire::LockFrame& frame) {
@@ -81,11 +72,13 @@ bool Client::OnFrame(const wire::LockFrame& frame) {
     // leader's lower version is as harmless as its grants, which certification checks.
     if (message.type == Type::kWelcome) leader_version_ = frame.version;
     OnMessage(message);
+    Serve();
   }
   if (state_ == State::kWelcome) served_ = now_;
   // The marks follow the welcome in its frame.
   if (has_welcome) {
-    Reroute([](const Pending& pending) { return pending.place == Place::kUnsent; });
+    Displace([](const Pending& pending) { return pending.place == Place::kUnsent; });
+    Serve();
     for (const auto& [id, list] : lists_) {
       Send({.type = Type::kList, .policy = list.policy, .request = id});
     }
@@ -104,16 +97,16 @@ void Client::OnWelcome() {
 void Client::OnMessage(const wire::LockMessage& message) {
   const TableId table = message.table;
   const Type type = message.type;
+  if (type == Type::kWelcome || type == Type::kPong) level_ = message.request;
   if (type == Type::kWelcome) {
     OnWelcome();
   } else if (type == Type::kAnswer) {
     OnAnswer(message);
   } else if (type == Type::kDelegate) {
-    delegated_[table] = {std::max(leader_version_, undelegated_), now_};
-    Reroute([&](const Pending& pending) {
-      const LockItem& item = pending.request.items[0];
-      return wire::IsRowLock(item.kind) && wire::LockedTable(item.key) == table;
-    });
+    delegated_[table] = NewDelegation();
+    DisplaceMisplaced();
+  } else if (type >= Type::kDelegateSpan) {
+    OnSpanMessage(message);
   } else if (type == Type::kRecall) {
     Return(table);
   } else if (type == Type::kMark) {
@@ -149,47 +142,45 @@ void Client::OnAnswer(const wire::LockMessage& message) {
   if (message.outcome == wire::LockOutcome::kGranted &&
       pending.request.policy != wire::LockPolicy::kAwaitOwners &&
       pending.request.policy != wire::LockPolicy::kCheck) {
-    for (const LockItem& item : pending.request.items) queues_.Hold(pending.owner, item);
+    for (const LockItem& item : pending.stage()) queues_.Hold(pending.owner, item);
   }
-  Finish(owner->second.request, {.outcome = message.outcome,
-                                 .version = leader_version_,
-                                 .items = message.items,
-                                 .changed_by = message.incarnation,
-                                 .changed_at = message.version,
-                                 .cycle = message.sessions});
+  FinishStage(owner->second.request, {.outcome = message.outcome,
+                                      .version = leader_version_,
+                                      .items = message.items,
+                                      .changed_by = message.incarnation,
+                                      .changed_at = message.version,
+                                      .cycle = message.sessions});
 }
 
 void Client::Return(TableId table) {
   if (delegated_.erase(table) == 0) return;
-  const auto waits_here = [&](const Pending& pending) {
-    return pending.place == Place::kHere &&
-           wire::LockedTable(pending.request.items[0].key) == table;
-  };
-  for (auto& [id, pending] : requests_) {
-    if (waits_here(pending)) Withdraw(&pending);
-  }
+  DisplaceMisplaced();
   if (!MutantIs(Mutant::kReturnWithoutLocks)) {
     Declare([&](const auto& visit) { queues_.VisitRows(wire::TableLockKey(table), visit); }, table);
   }
   Send({.type = Type::kReturn, .table = table});
-  Reroute([](const Pending& pending) { return pending.place == Place::kUnsent; });
 }
 
 // Long waits belong to the leader, which alone can see a deadlock.
-void Client::ReturnTablesWaitedFor(Milliseconds wait) {
-  std::set<TableId> tables;
+void Client::PassWaitsToLeader(Milliseconds wait) {
+  // By then the leader takes the wait for a long one, and keeps the key until it ends.
+  constexpr Milliseconds kLoanForWait{250};
+  std::vector<LockItem> awaited;
   for (const auto& [id, pending] : requests_) {
     if (pending.place != Place::kHere || now_ - pending.since < wait) continue;
-    tables.insert(wire::LockedTable(pending.request.items[0].key));
+    awaited.push_back(pending.request.items[pending.next]);
   }
-  for (const TableId table : tables) Return(table);
+  if (awaited.empty()) return;
+  for (const LockItem& item : awaited) Return(wire::LockedTable(item.key));
+  Lend(awaited, kLoanForWait);
+  Serve();
 }
 
 void Client::OnSurvey(const wire::LockMessage& survey) {
   if (survey.policy == wire::LockPolicy::kCheck) {
     unmarked_version_ = leader_version_;
   } else {
-    ReturnTablesWaitedFor(Milliseconds(0));
+    PassWaitsToLeader(Milliseconds(0));
     EnterWeakLocks();
     Declare([this](const auto& visit) { queues_.VisitTableLocks(visit); });
   }
@@ -213,11 +204,10 @@ uint64_t Client::AwaitWriters(Listed done) {
 
 void Client::Tick(Milliseconds elapsed) {
   constexpr Milliseconds kPingInterval{200};
-  constexpr Milliseconds kLocalWaitMax{100};
   constexpr Milliseconds kDelegationIdleMax{60'000};
   now_ += elapsed;
   if (!outbox_.empty()) RequestOutput();
-  if (!MutantIs(Mutant::kLocalWaitsHidden)) ReturnTablesWaitedFor(kLocalWaitMax);
+  if (!MutantIs(Mutant::kLocalWaitsHidden)) PassWaitsToLeader(kLocalWaitMax);
   if (now_ - pinged_ < kPingInterval) return;
   pinged_ = now_;
   Send({.type = Type::kPing});
@@ -226,6 +216,8 @@ void Client::Tick(Milliseconds elapsed) {
     if (now_ - delegation.used > kDelegationIdleMax) idle.push_back(table);
   }
   for (const TableId table : idle) Return(table);
+  ReturnOldSpans();
+  Serve();
 }
 
 }  // namespace borealis::locks

@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/locks/ranges.h"
+#include "common/wire/keys.h"
 
 namespace borealis::locks {
 namespace {
@@ -26,6 +27,12 @@ auto FindOwner(Vector& vector, const Owner& owner) {
 }
 
 }  // namespace
+
+bool HasRowOf(std::span<const LockItem> items, TableId table) {
+  return std::ranges::any_of(items, [table](const LockItem& item) {
+    return wire::IsRowLock(item.kind) && wire::LockedTable(item.key) == table;
+  });
+}
 
 bool Queues::Blocks(const Holder& holder, const Session& session, LockKind kind) {
   return (holder.kinds & wire::ConflictingKinds(kind)) != 0 && holder.owner.session != session;
@@ -150,8 +157,7 @@ bool Queues::TryLock(const Owner& owner, const LockItem& item) {
 }
 
 void Queues::Hold(const Owner& owner, const LockItem& item) {
-  may_have_ranges_ = (may_have_ranges_ && !entries_.empty()) ||
-                     (wire::IsRowLock(item.kind) && item.key.starts_with(RangePrefix(item.key)));
+  may_have_ranges_ = (may_have_ranges_ && !entries_.empty()) || IsRangeKey(item.key);
   Grant(EntryFor(owner, item.key), owner, item.kind);
 }
 
@@ -228,11 +234,15 @@ void Queues::ReleaseAll(const Owner& owner) {
 void Queues::DropRows(TableId table) {
   const Bytes prefix = wire::TableLockKey(table);
   auto entry = entries_.upper_bound(prefix);
-  while (entry != entries_.end() && entry->first.starts_with(prefix)) {
-    BOREALIS_CHECK(entry->second.queue.empty());
-    for (const Holder& holder : entry->second.holders) held_.at(holder.owner).erase(entry->first);
-    entry = entries_.erase(entry);
-  }
+  while (entry != entries_.end() && entry->first.starts_with(prefix)) DropKey((entry++)->first);
+}
+
+void Queues::DropKey(ByteView key) {
+  const auto entry = entries_.find(key);
+  if (entry == entries_.end()) return;
+  BOREALIS_CHECK(entry->second.queue.empty());
+  for (const Holder& holder : entry->second.holders) held_.at(holder.owner).erase(entry->first);
+  entries_.erase(entry);
 }
 
 std::vector<Owner> Queues::Serve() {
@@ -307,6 +317,19 @@ void Queues::VisitTableLocks(const Visitor& visit) const {
   for (const auto& entry : entries_) {
     if (entry.first.size() == wire::kTableLockKeyBytes && !VisitEntry(entry, visit)) return;
   }
+}
+
+std::set<TableId> Queues::TablesOfOwnersWith(size_t locks) const {
+  std::set<TableId> tables;
+  for (const auto& [owner, keys] : held_) {
+    for (auto held = keys.begin(); keys.size() >= locks && held != keys.end();) {
+      const ByteView key = (held++)->first;
+      if (key.size() == wire::kTableLockKeyBytes) continue;
+      tables.insert(wire::LockedTable(key));
+      held = keys.lower_bound(wire::PrefixEnd(key.substr(0, wire::kTableLockKeyBytes)));
+    }
+  }
+  return tables;
 }
 
 std::vector<Owner> Queues::OwnersOf(Incarnation incarnation) const {

@@ -15,6 +15,11 @@ Bytes RangePrefix(ByteView key) {
   return prefix;
 }
 
+bool IsRangeKey(ByteView key) {
+  return key.size() >= wire::kIndexPrefixBytes &&
+         GetU32BE(key.data() + wire::kTableLockKeyBytes) == UINT32_MAX;
+}
+
 Bytes RangeKey(ByteView first, ByteView last) {
   Bytes range = RangePrefix(first);
   PutString(&range, first.substr(0, kBoundBytesMax));

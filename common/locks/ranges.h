@@ -10,6 +10,7 @@ namespace borealis::locks {
 
 // Returns what the keys of all ranges begin with in the table of `key`.
 Bytes RangePrefix(ByteView key);
+bool IsRangeKey(ByteView key);
 // Returns the key of a range from `first` through `last`, both of one index. It may be wider.
 Bytes RangeKey(ByteView first, ByteView last);
 bool RangeContains(ByteView range, ByteView key);

@@ -69,17 +69,15 @@ LockItem ReadLockItem(ByteReader* in, LockMessageType type) {
   return item;
 }
 
-// A request has row locks of one table, or one table lock.
+// A request has row locks, or one table lock. Release 0.2 accepts those of one table only.
 bool IsValidLockRequest(const std::vector<LockItem>& items) {
   if (items.size() <= 1) return !items.empty();
-  return std::ranges::all_of(items, [&](const LockItem& item) {
-    return IsRowLock(item.kind) && LockedTable(item.key) == LockedTable(items[0].key);
-  });
+  return std::ranges::all_of(items, [](const LockItem& item) { return IsRowLock(item.kind); });
 }
 
 LockMessage ReadLockMessage(ByteReader* in) {
   LockMessage message;
-  message.type = ReadLockEnum(in, LockMessageType::kHello, LockMessageType::kCommitting);
+  message.type = ReadLockEnum(in, LockMessageType::kHello, LockMessageType::kLend);
   message.policy = ReadLockEnum(in, LockPolicy::kWait, LockPolicy::kAwaitOwners);
   message.outcome = ReadLockEnum(in, LockOutcome::kGranted, LockOutcome::kDeadlock);
   message.session = in->U64();
@@ -94,6 +92,11 @@ LockMessage ReadLockMessage(ByteReader* in) {
   }
   for (uint32_t n = in->U32(); n > 0 && in->ok(); --n) message.sessions.push_back(in->U64());
   if (in->ok() && message.type == LockMessageType::kAcquire && !IsValidLockRequest(message.items)) {
+    in->Fail();
+  }
+  const std::vector<LockItem>& items = message.items;
+  if (message.type == LockMessageType::kDelegateSpan &&
+      (items.size() < 2 || items[0].key >= items[1].key)) {
     in->Fail();
   }
   return message;

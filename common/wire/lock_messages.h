@@ -82,7 +82,7 @@ enum class LockMessageType : uint8_t {
   // From a writer.
   kHello = 1,   // starts an epoch; the rest of the frame declares all that the writer holds
   kDeclare,     // the owner holds the items already; `table` is set before a kReturn
-  kAcquire,     // items of one table, in order; `version` is the snapshot, or none
+  kAcquire,     // the items, in order; `version` is the snapshot, or none
   kCancel,      // the owner stops waiting
   kRelease,     // the items
   kReleaseAll,  // of the owner; `request` is that of its kCommitting, if it sent one
@@ -105,9 +105,17 @@ enum class LockMessageType : uint8_t {
   kSurvey,         // asks for all table locks and all waits; with kCheck, for none
   kEntry,          // one line of the answer to kList
   kAdvisoryEntry,  // the same; the key is the lock's object, the mode kTableShare or kExclusive
-  kPong,
+  kPong,           // `request` is the level in force, as in kWelcome; release 0.2 sends 0
   // From a writer.
   kCommitting,  // the owner's locks end when the transaction with sequence `request` commits
+  // Level 3, from the leader. The items are keys of `table`; their modes mean nothing.
+  kDelegateSpan,  // from the first item up to the second; the other items start out as lent
+  kRecallSpans,   // asks for a kReturnSpan for each span of the table
+  kBorrow,        // asks for kLend
+  kEndLoan,       // the writer grants the items again
+  // Level 3, from a writer. Both follow the declarations of the locks concerned.
+  kReturnSpan,  // the one that starts at the item; kBusy if others have borrowed too much of it
+  kLend,        // the leader grants the items, for at least `milliseconds`
 };
 
 struct LockMessage {

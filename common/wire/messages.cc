@@ -210,28 +210,35 @@ Result<Subscribe> DecodeSubscribe(ByteView payload) {
 constexpr uint8_t kStreamOwn = 1;
 constexpr uint8_t kStreamStaged = 2;
 
-Bytes EncodeStreamBatch(const StreamBatch& batch) {
+Bytes EncodeStreamHead(Version certified_up_to, size_t requests) {
   Bytes out;
-  PutU64(&out, batch.certified_up_to.value());
-  PutU32(&out, static_cast<uint32_t>(batch.requests.size()));
-  for (const StreamRequest& request : batch.requests) {
-    PutU64(&out, request.version.value());
-    PutU64(&out, request.txn.incarnation.value());
-    PutU64(&out, request.txn.sequence);
-    PutU8(&out, (request.own ? kStreamOwn : 0) | (request.staged.empty() ? 0 : kStreamStaged));
-    PutU32(&out, static_cast<uint32_t>(request.accesses.size()));
-    for (const StreamAccess& access : request.accesses) {
-      PutU8(&out, static_cast<uint8_t>(access.op));
-      PutString(&out, access.key);
-      if (access.op == Op::kPut) PutString(&out, access.value);
-    }
-    if (request.staged.empty()) continue;
-    PutU32(&out, static_cast<uint32_t>(request.staged.size()));
-    for (const KeyBounds& bounds : request.staged) {
-      PutString(&out, bounds.first);
-      PutString(&out, bounds.last);
-    }
+  PutU64(&out, certified_up_to.value());
+  PutU32(&out, static_cast<uint32_t>(requests));
+  return out;
+}
+
+void AppendStreamRequest(Bytes* out, const StreamRequest& request) {
+  PutU64(out, request.version.value());
+  PutU64(out, request.txn.incarnation.value());
+  PutU64(out, request.txn.sequence);
+  PutU8(out, (request.own ? kStreamOwn : 0) | (request.staged.empty() ? 0 : kStreamStaged));
+  PutU32(out, static_cast<uint32_t>(request.accesses.size()));
+  for (const StreamAccess& access : request.accesses) {
+    PutU8(out, static_cast<uint8_t>(access.op));
+    PutString(out, access.key);
+    if (access.op == Op::kPut) PutString(out, access.value);
   }
+  if (request.staged.empty()) return;
+  PutU32(out, static_cast<uint32_t>(request.staged.size()));
+  for (const KeyBounds& bounds : request.staged) {
+    PutString(out, bounds.first);
+    PutString(out, bounds.last);
+  }
+}
+
+Bytes EncodeStreamBatch(const StreamBatch& batch) {
+  Bytes out = EncodeStreamHead(batch.certified_up_to, batch.requests.size());
+  for (const StreamRequest& request : batch.requests) AppendStreamRequest(&out, request);
   return out;
 }
 

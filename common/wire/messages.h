@@ -205,6 +205,9 @@ struct StreamBatch {
   std::vector<StreamRequest> requests;
 };
 Bytes EncodeStreamBatch(const StreamBatch& batch);
+// Its two parts: the head, which is followed by so many requests.
+Bytes EncodeStreamHead(Version certified_up_to, size_t requests);
+void AppendStreamRequest(Bytes* out, const StreamRequest& request);
 Result<StreamBatch> DecodeStreamBatch(ByteView payload);
 
 struct AllocateIncarnation {

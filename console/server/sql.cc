@@ -141,6 +141,7 @@ Result<Json> GetTop(Call& call) {
   if (!set.ok) return Unavailable("cannot set the search path: " + set.message);
   Json views = Json::object();
   for (const plugin::TopView& view : plugin::TopViews()) {
+    if (view.optional && call.request.Query("views") != "all") continue;
     Result<Json> rows = plugin::RunTopView(*session->sql.connection, view, kTopRows);
     RETURN_IF_ERROR(CloseIfLost(call, *session));
     if (!rows.ok()) return rows.status();

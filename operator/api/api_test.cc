@@ -53,7 +53,7 @@ TEST(ApiTest, WrongSpecsAreRefusedWithTheFieldsName) {
       {{{"storage", {{"size", "-1Gi"}}}}, "spec.storage.size"},
       {{{"storage", {{"zones", {"a", "a", "b"}}}}}, "must not name a zone twice"},
       {{{"storage", {{"zones", Json::array({"a"})}}}}, "must name exactly 3"},
-      {{{"writers", {{"replicas", 0}}}}, "spec.writers.replicas must be a number from 1 to 9"},
+      {{{"writers", {{"replicas", 0}}}}, "spec.writers.replicas must be a number from 1 to 32"},
       {{{"writers", Json::array({1, 2})}}, "spec.writers must be an object"},
       {{{"tls", {{"mode", "Perhaps"}}}}, "spec.tls.mode must be "},
       {{{"deletionPolicy", "Shred"}}, "spec.deletionPolicy"},

@@ -77,7 +77,7 @@ Result<ClusterOptions> OptionsFromFlags(Invocation& invocation) {
                          .version = invocation.Text("version"),
                          .database = invocation.Text("database"),
                          .owner = invocation.Text("owner")};
-  ASSIGN_OR_RETURN(options.writers, OptionalNumber(invocation, "writers", 1, 9));
+  ASSIGN_OR_RETURN(options.writers, OptionalNumber(invocation, "writers", 1, 32));
   ASSIGN_OR_RETURN(options.readers, OptionalNumber(invocation, "readers", 0, 9));
   ASSIGN_OR_RETURN(options.members, OptionalNumber(invocation, "members", 1, 6));
   ASSIGN_OR_RETURN(options.pooler, OptionalNumber(invocation, "pooler", 0, 9));

@@ -30,7 +30,8 @@ struct ScalePlan {
 Result<ScalePlan> PlanScale(const Invocation& invocation, const Json& cluster) {
   ScalePlan plan;
   for (const std::string role : {"writers", "readers"}) {
-    ASSIGN_OR_RETURN(const auto count, OptionalNumber(invocation, role, role == "writers", 9));
+    ASSIGN_OR_RETURN(const auto count, OptionalNumber(invocation, role, role == "writers",
+                                                      role == "writers" ? 32 : 9));
     if (!count) continue;
     const Json& spec = At(cluster, {"spec", role.c_str()});
     if (spec.contains("autoscaling")) {

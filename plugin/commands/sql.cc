@@ -161,7 +161,7 @@ Result<std::string> RenderTop(const Invocation& invocation, sql_client::Connecti
   Json all = Json::object();
   std::vector<std::string> tables;
   for (const TopView& view : TopViews()) {
-    if (!only.empty() && view.name != only) continue;
+    if (only.empty() ? view.optional : view.name != only) continue;
     ASSIGN_OR_RETURN(all[view.name], RunTopView(connection, view, limit));
     const bool titled = only.empty() && !all[view.name].empty();
     tables.push_back((titled ? "Top " + view.name + ":\n" : "") + TopTable(view, all[view.name]));

@@ -25,6 +25,7 @@ Client::Client(Pool* pool, Arrival arrival, Bytes id, SharedValues* shared)
       stream_(std::move(arrival.stream)),
       id_(std::move(id)),
       user_(UserOfStartup(arrival.startup_packet)),
+      affinity_(AffinityOfStartup(arrival.startup_packet)),
       read_only_(arrival.read_only),
       tls_(arrival.tls),
       certificate_name_(tls::ClientCertificateName(*stream_)),

@@ -58,6 +58,7 @@ class Client : public std::enable_shared_from_this<Client> {
   Place& place() { return place_; }
   const Conversation& conversation() const { return conversation_; }
   bool read_only() const { return read_only_; }
+  const std::string& affinity() const { return affinity_; }
   // Returns whether its next request waits for a session.
   bool awaits_session() const { return phase_ == Phase::kWaiting || phase_ == Phase::kResuming; }
   // Returns whether it has a session that is between transactions.
@@ -84,6 +85,7 @@ class Client : public std::enable_shared_from_this<Client> {
   const std::unique_ptr<env::Stream> stream_;
   const Bytes id_;
   const std::string user_;
+  const std::string affinity_;
   const bool read_only_;
   const bool tls_;
   const std::optional<std::string> certificate_name_;

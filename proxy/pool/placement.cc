@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "common/base/checksum.h"
+
 namespace borealis::proxy {
 namespace {
 
@@ -23,6 +25,10 @@ std::optional<size_t> ChooseWriter(std::span<const Candidate> candidates) {
   const auto best = std::ranges::min_element(candidates, {}, rank);
   if (best == candidates.end() || (!best->has_room && !best->can_swap)) return std::nullopt;
   return static_cast<size_t>(best - candidates.begin());
+}
+
+uint64_t AffinityWeight(std::string_view key, std::string_view writer) {
+  return Hash64(Bytes(writer) + '\0' + Bytes(key));
 }
 
 std::optional<Shedding> Rebalance(std::span<const Candidate> candidates) {

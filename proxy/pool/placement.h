@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 
 namespace borealis::proxy {
 
@@ -20,6 +22,11 @@ struct Candidate {
 // session in another zone counts double, so the proxy's own zone is preferred until it is much
 // busier.
 std::optional<size_t> ChooseWriter(std::span<const Candidate> candidates);
+
+// Sessions with an affinity key belong on the writer for which this is highest (rendezvous
+// hashing). So all proxies agree, and a writer that comes or goes moves only its own share of the
+// keys.
+uint64_t AffinityWeight(std::string_view key, std::string_view writer);
 
 struct Shedding {
   size_t from = 0;  // index of the candidate

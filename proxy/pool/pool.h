@@ -99,6 +99,10 @@ class Pool final : private WriterSet::Observer {
   // Returns the serving writers, or the serving readers.
   std::vector<WriterLink*> ServingLinks(bool readers) const;
   std::vector<Candidate> Candidates(const std::vector<WriterLink*>& links, bool for_login) const;
+  std::vector<WriterLink*> LinksFor(const Client& client) const;
+  // Returns the index of the link that the client's affinity key names, if it can go there now.
+  std::optional<size_t> HomeOf(const Client& client, const std::vector<WriterLink*>& links) const;
+  bool ShouldGoHome(Client* client) const;
   bool ShouldEmpty(const WriterLink& link) const;
   static void Release(Client* client);
   void OnLoad(WriterLink& link);

@@ -79,12 +79,35 @@ std::vector<Candidate> Pool::Candidates(const std::vector<WriterLink*>& links,
   return candidates;
 }
 
+std::vector<WriterLink*> Pool::LinksFor(const Client& client) const {
+  std::vector<WriterLink*> links = ServingLinks(/*readers=*/client.read_only());
+  return links.empty() ? ServingLinks(/*readers=*/false) : links;
+}
+
+std::optional<size_t> Pool::HomeOf(const Client& client,
+                                   const std::vector<WriterLink*>& links) const {
+  if (client.affinity().empty() || links.empty()) return std::nullopt;
+  const auto home = std::ranges::max_element(links, {}, [&](const WriterLink* link) {
+    return AffinityWeight(client.affinity(), link->channel->peer().name);
+  });
+  const Candidate candidate = Candidates({*home}, !client.conversation().logged_in()).front();
+  if (!candidate.has_room && !candidate.can_swap) return std::nullopt;
+  return static_cast<size_t>(home - links.begin());
+}
+
+bool Pool::ShouldGoHome(Client* client) const {
+  if (client->affinity().empty()) return false;
+  const std::vector<WriterLink*> links = LinksFor(*client);
+  const std::optional<size_t> home = HomeOf(*client, links);
+  return home && links[*home] != client->place().link;
+}
+
 bool Pool::TryPlace(Client* client) {
   const bool login = !client->conversation().logged_in();
-  std::vector<WriterLink*> links = ServingLinks(/*readers=*/client->read_only());
-  if (links.empty()) links = ServingLinks(/*readers=*/false);
+  const std::vector<WriterLink*> links = LinksFor(*client);
   const std::vector<Candidate> candidates = Candidates(links, login);
-  const std::optional<size_t> chosen = ChooseWriter(candidates);
+  std::optional<size_t> chosen = HomeOf(*client, links);
+  if (!chosen) chosen = ChooseWriter(candidates);
   if (!chosen) return false;
   WriterLink& link = *links[*chosen];
   if (!candidates[*chosen].has_room) Release(link.idle.front());
@@ -119,7 +142,8 @@ void Pool::OnIdle(Client* client) {
       client->read_only() && !link.load.read_only && !ServingLinks(/*readers=*/true).empty();
   if (conversation.pinned()) {
     if (link.load.state == pooling::WriterState::kDraining) Release(client);
-  } else if (conversation.must_leave() || prefers_reader || ShouldEmpty(link) || link.to_shed > 0 ||
+  } else if (conversation.must_leave() || prefers_reader || ShouldEmpty(link) ||
+             ShouldGoHome(client) || (link.to_shed > 0 && client->affinity().empty()) ||
              link.sessions() > link.load.allowance) {
     if (link.to_shed > 0) --link.to_shed;
     Release(client);
@@ -148,12 +172,22 @@ void Pool::OnLoad(WriterLink& link) {
 void Pool::Balance(bool readers) {
   const std::vector<WriterLink*> links = ServingLinks(readers);
   for (WriterLink* link : links) link->to_shed = 0;
-  const std::optional<Shedding> shedding = Rebalance(Candidates(links, /*for_login=*/false));
+  std::vector<Candidate> candidates = Candidates(links, /*for_login=*/false);
+  const auto may_move = [](const auto& client) { return client.second->affinity().empty(); };
+  for (size_t i = 0; i < links.size(); ++i) {
+    if (std::ranges::none_of(links[i]->clients, may_move)) candidates[i].own = 0;
+  }
+  const std::optional<Shedding> shedding = Rebalance(candidates);
   if (!shedding) return;
   WriterLink& link = *links[shedding->from];
-  for (link.to_shed = shedding->sessions; link.to_shed > 0 && !link.idle.empty(); --link.to_shed) {
-    Release(link.idle.back());  // the most recently used is the likeliest to bring load elsewhere
+  // The most recently used are the likeliest to bring load elsewhere.
+  std::vector<Client*> leaving;
+  for (auto idle = link.idle.rbegin();
+       idle != link.idle.rend() && leaving.size() < shedding->sessions; ++idle) {
+    if ((*idle)->affinity().empty()) leaving.push_back(*idle);
   }
+  link.to_shed = shedding->sessions - leaving.size();
+  for (Client* client : leaving) Release(client);
 }
 
 void Pool::ExpireWaiters() {

@@ -25,6 +25,8 @@ inline constexpr size_t kStartupPacketBytesMax = 10000;
 
 // Returns the parameter `user` of a startup packet, or "".
 std::string UserOfStartup(ByteView packet);
+// Returns the value that it gives to borealis.affinity, or "".
+std::string AffinityOfStartup(ByteView packet);
 
 struct ClientError {
   std::string_view sqlstate;

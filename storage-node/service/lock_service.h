@@ -38,6 +38,7 @@ class LockService final : private locks::LogView {
   void Flush();
 
   Version version() const override { return replica_.certified_version(); }
+  uint32_t level() const override { return replica_.level(); }
   std::vector<Incarnation> LiveWriters() const override;
   bool HasCommitted(const TxnId& txn) const override;
   std::optional<Change> ChangedBy(const wire::LockItem& item, Version base) override;

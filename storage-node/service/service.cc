@@ -116,6 +116,8 @@ Service::Service(env::Loop& loop, replica::Replica& replica, env::WorkerPool& re
       options_(options),
       hub_(loop, replica.certified_version(), options.stream),
       metrics_(metrics),
+      frames_(&metrics.AddCounter("borealis_storage_frames_received_total",
+                                  "Frames received from writers, members and tools.")),
       reads_(&metrics.AddCounter("borealis_storage_reads_total", "Reads answered.")),
       read_waits_(&metrics.AddCounter("borealis_storage_read_waits_total",
                                       "Reads that waited for their version.")),
@@ -202,6 +204,7 @@ void Service::OnClose(SessionId id, const Status& why) {
 }
 
 void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, ByteView payload) {
+  frames_->Add();
   if (!MaySend(session.role(), type)) {
     return SendError(
         session.id(), request_id,

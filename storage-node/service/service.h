@@ -115,6 +115,7 @@ class Service {
   obs::Registry& metrics_;
   std::vector<uint64_t> callbacks_;
   size_t reads_outstanding_ = 0;
+  obs::Counter* frames_;
   obs::Counter* reads_;
   obs::Counter* read_waits_;
   obs::Histogram* read_us_;

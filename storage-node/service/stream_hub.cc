@@ -74,13 +74,14 @@ void StreamHub::ScheduleFlush() {
 }
 
 void StreamHub::Flush() {
+  StreamEncoder encoder;
   for (auto it = subscribers_.begin(); it != subscribers_.end();) {
     const auto current = it++;
-    if (!Advance(current->first, &current->second)) subscribers_.erase(current);
+    if (!Advance(current->first, &current->second, &encoder)) subscribers_.erase(current);
   }
 }
 
-bool StreamHub::Advance(SubscriptionId id, Subscriber* subscriber) {
+bool StreamHub::Advance(SubscriptionId id, Subscriber* subscriber, StreamEncoder* encoder) {
   while (!subscriber->waiting) {
     if (subscriber->position < first_position_) {
       wire::ErrorReply error;
@@ -95,45 +96,31 @@ bool StreamHub::Advance(SubscriptionId id, Subscriber* subscriber) {
       WaitForRoom(id, subscriber);
       return true;
     }
-    wire::StreamBatch batch;
-    batch.certified_up_to = version_;
-    subscriber->position += FillBatch(*subscriber, &batch);
-    if (batch.requests.empty()) continue;
-    subscriber->after = batch.requests.back().version;
-    subscriber->channel->Send(static_cast<uint8_t>(wire::FrameType::kStreamBatch),
-                              subscriber->request_id, wire::EncodeStreamBatch(batch));
+    SendBatch(subscriber, encoder);
   }
   return true;
 }
 
-size_t StreamHub::FillBatch(const Subscriber& subscriber, wire::StreamBatch* batch) const {
-  size_t taken = 0;
+void StreamHub::SendBatch(Subscriber* subscriber, StreamEncoder* encoder) const {
+  Bytes batch = wire::EncodeStreamHead(version_, 0);
+  const size_t head_bytes = batch.size();
+  size_t requests = 0;
   size_t bytes = 0;
-  for (size_t i = subscriber.position - first_position_; i < ring_.size(); ++i) {
-    const apply::CertifiedEntry& entry = *ring_[i];
-    if (taken > 0 && bytes + entry.bytes > options_.batch_bytes_max) break;
+  for (; subscriber->position < first_position_ + ring_.size(); ++subscriber->position) {
+    const apply::CertifiedEntry& entry = *ring_[subscriber->position - first_position_];
+    if (bytes > 0 && bytes + entry.bytes > options_.batch_bytes_max) break;
     bytes += entry.bytes;
-    ++taken;
     for (const apply::AcceptedRequest& accepted : entry.accepted) {
-      if (accepted.version <= subscriber.after) continue;
-      wire::StreamRequest request;
-      request.version = accepted.version;
-      request.txn = accepted.request.txn_id();
-      request.own = subscriber.origin && request.txn.incarnation == subscriber.origin;
-      auto cursor = accepted.request.accesses();
-      wire::Access access;
-      while (!request.own && cursor.Next(&access)) {
-        if (access.op == wire::Op::kNone) continue;
-        // Of an append, writers only need to know that there was one.
-        request.accesses.push_back(access.op == wire::Op::kAppend
-                                       ? wire::StreamAccess{wire::Op::kPut, access.key, {}}
-                                       : wire::StreamAccess{access.op, access.key, access.value});
-      }
-      for (const auto& [first, last] : accepted.staged) request.staged.push_back({first, last});
-      batch->requests.push_back(std::move(request));
+      if (accepted.version <= subscriber->after) continue;
+      encoder->Append(accepted, subscriber->origin, &batch);
+      subscriber->after = accepted.version;
+      ++requests;
     }
   }
-  return taken;
+  if (requests == 0) return;
+  batch.replace(0, head_bytes, wire::EncodeStreamHead(version_, requests));
+  subscriber->channel->Send(static_cast<uint8_t>(wire::FrameType::kStreamBatch),
+                            subscriber->request_id, std::move(batch));
 }
 
 void StreamHub::WaitForRoom(SubscriptionId id, Subscriber* subscriber) {

@@ -18,6 +18,7 @@
 #include "common/rpc/channel.h"
 #include "common/wire/messages.h"
 #include "storage-node/apply/state_machine.h"
+#include "storage-node/service/stream_encoder.h"
 
 namespace borealis::service {
 
@@ -69,10 +70,9 @@ class StreamHub {
   void ScheduleFlush();
   void Flush();
   // False when the subscriber fell out of the ring.
-  bool Advance(SubscriptionId id, Subscriber* subscriber);
+  bool Advance(SubscriptionId id, Subscriber* subscriber, StreamEncoder* encoder);
   void WaitForRoom(SubscriptionId id, Subscriber* subscriber);
-  // How many entries from `position` go into the next batch.
-  size_t FillBatch(const Subscriber& subscriber, wire::StreamBatch* batch) const;
+  void SendBatch(Subscriber* subscriber, StreamEncoder* encoder) const;
 
   env::Loop& loop_;
   const Options options_;

@@ -9,6 +9,7 @@ import urllib.request
 
 import one_server
 import postgres
+from pgclient import Connection
 from processes import Background, ProcessCluster
 
 
@@ -22,6 +23,11 @@ def metric(cluster: ProcessCluster, writer: int, name: str) -> int:
         found = re.search(rf"(?m)^borealis_writer_{name}\S* (\d+)", page.read().decode())
     assert found
     return int(found[1])
+
+
+def await_waiters(db: Connection, count: int) -> None:
+    query = "SELECT count(*) FROM pg_locks l JOIN pg_database d ON d.oid = l.database WHERE NOT granted AND datname = current_database()"
+    one_server.wait_until(f"{count} sessions wait", lambda: int(db.value(query)) == count)
 
 
 def lock_requests(cluster: ProcessCluster, writer: int) -> int:

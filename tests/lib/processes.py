@@ -37,6 +37,11 @@ def runs(pid):
         return False
 
 
+def writer_slot(number):
+    """Each further nine writers take the next hundred ports, as in scripts/cluster."""
+    return (number - 1) // 9 * 100 + (number - 1) % 9 + 1
+
+
 class ProcessCluster:
     def __init__(self, directory=None):
         self.directory = pathlib.Path(directory or os.environ["BOREALIS_CLUSTER_DIR"])
@@ -53,11 +58,11 @@ class ProcessCluster:
 
     def writer_port(self, number):
         """Writers are numbered from 1."""
-        return self.state["port_base"] + WRITER_PORT + number
+        return self.state["port_base"] + WRITER_PORT + writer_slot(number)
 
     def writer_http_port(self, number):
         """Of a writer's /metrics."""
-        return self.state["port_base"] + WRITER_HTTP_PORT + number
+        return self.state["port_base"] + WRITER_HTTP_PORT + writer_slot(number)
 
     def http_port(self, member):
         """Of a member's /metrics; members are numbered from 1."""

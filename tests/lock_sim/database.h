@@ -9,13 +9,14 @@
 #include <vector>
 
 #include "common/locks/arbiter.h"
+#include "common/wire/level.h"
 #include "common/wire/request.h"
 #include "storage-node/certifier/certifier.h"
 
 namespace borealis::lock_sim {
 
 inline constexpr uint32_t kTables = 2;
-inline constexpr uint32_t kRows = 4;
+inline constexpr uint32_t kRows = 6;
 inline constexpr IndexId kPrimary{1};
 
 Bytes RowKey(TableId table, uint32_t row, IndexId index = kPrimary);
@@ -42,6 +43,7 @@ class Database final : public locks::LogView {
   }
 
   Version version() const override { return certifier_.version(); }
+  uint32_t level() const override { return level_in_force; }
   std::vector<Incarnation> LiveWriters() const override { return {live.begin(), live.end()}; }
   bool HasCommitted(const TxnId& txn) const override { return committed_.contains(txn); }
   std::optional<Change> ChangedBy(const wire::LockItem& item, Version base) override;
@@ -49,6 +51,9 @@ class Database final : public locks::LogView {
   std::vector<wire::LockMessage> AdvisoryLocks() const override { return {}; }
 
   std::set<Incarnation> live;
+  uint32_t level_in_force = wire::kLevel2;
+  // Whether each writer mostly keeps to some rows of all tables, rather than to one table.
+  bool home_rows = false;
   std::function<void(const TxnId&)> on_committed;
   std::string report;
   // Whether the faults are mild enough that no lock may be lost.

@@ -36,6 +36,15 @@ class Pipe {
   std::deque<std::pair<int, Bytes>> frames_;
 };
 
+bool NeedsLevel3(const wire::LockMessage& message) {
+  if (message.type != wire::LockMessageType::kAcquire) {
+    return message.type >= wire::LockMessageType::kDelegateSpan;
+  }
+  return std::ranges::any_of(message.items, [&](const wire::LockItem& item) {
+    return wire::LockedTable(item.key) != wire::LockedTable(message.items[0].key);
+  });
+}
+
 struct Writer {
   Incarnation incarnation;
   std::unique_ptr<locks::Client> client;
@@ -50,6 +59,7 @@ class World {
  public:
   explicit World(uint64_t seed) : random_(seed), latency_ms_(1 + Draw(20)) {
     database_.keeps_locks = seed % 2 == 0;
+    database_.home_rows = seed % 4 >= 2;
     database_.on_committed = [this](const TxnId& txn) {
       if (arbiter_ != nullptr) arbiter_->OnCommitted(txn);
     };
@@ -60,6 +70,7 @@ class World {
     for (; database_.report.empty() && (now_ < kLoadEndsMs || Busy()); now_ += kStepMs) {
       if (now_ > kRunEndsMs) database_.Report("progress");
       if (now_ < kFaultsEndMs && now_ >= calm_until_ && Draw(150) == 0) Fault();
+      if (Draw(100) == 0) database_.level_in_force = wire::kLevel3;
       StepLeader();
       for (Writer& writer : writers_) StepWriter(&writer);
     }
@@ -118,9 +129,17 @@ class World {
     }
   }
 
+  void Send(Pipe* pipe, const wire::LockFrame& frame) {
+    for (const wire::LockMessage& message : frame.messages) {
+      ++outcome_.messages[message.type];
+      if (database_.level() < wire::kLevel3 && NeedsLevel3(message)) database_.Report("level");
+    }
+    pipe->Send(frame, now_ + Draw(latency_ms_));
+  }
+
   void StepLeader() {
     if (now_ < leader_at_) return;
-    if (arbiter_ == nullptr) arbiter_ = std::make_unique<locks::Arbiter>(&database_);
+    if (arbiter_ == nullptr) arbiter_ = std::make_unique<locks::Arbiter>(&database_, 1 + Draw(4));
     for (Writer& writer : writers_) {
       while (const auto frame = writer.up.Receive(now_)) arbiter_->OnFrame(*frame);
     }
@@ -128,7 +147,7 @@ class World {
     for (const wire::LockFrame& frame : arbiter_->TakeFrames()) {
       for (Writer& writer : writers_) {
         if (writer.incarnation != frame.incarnation) continue;
-        writer.down.Send(frame, now_ + Draw(latency_ms_));
+        Send(&writer.down, frame);
       }
     }
   }
@@ -152,7 +171,7 @@ class World {
       outcome_.deadlocks += session->waited_in_deadlock() ? 1 : 0;
       session.reset();
     }
-    if (const auto frame = client.TakeFrame()) writer->up.Send(*frame, now_ + Draw(latency_ms_));
+    if (const auto frame = client.TakeFrame()) Send(&writer->up, *frame);
   }
 
   env::SeededRandom random_;

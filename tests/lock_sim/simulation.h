@@ -3,7 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
+
+#include "common/wire/lock_messages.h"
 
 namespace borealis::lock_sim {
 
@@ -13,6 +16,7 @@ struct Outcome {
   uint64_t deadlocks = 0;
   uint64_t failovers = 0;
   uint64_t expulsions = 0;
+  std::map<wire::LockMessageType, uint64_t> messages;
 };
 
 Outcome Simulate(uint64_t seed);

@@ -25,6 +25,7 @@ TEST(LockSimulation, SeedsAreClean) {
     sum.deadlocks += outcome.deadlocks;
     sum.failovers += outcome.failovers;
     sum.expulsions += outcome.expulsions;
+    for (const auto& [type, count] : outcome.messages) sum.messages[type] += count;
   }
   std::cout << seeds << " seeds: " << sum.commits << " commits, " << sum.deadlocks << " deadlocks, "
             << sum.failovers << " failovers, " << sum.expulsions << " expulsions\n";
@@ -32,6 +33,10 @@ TEST(LockSimulation, SeedsAreClean) {
   EXPECT_GT(sum.deadlocks, 0U);
   EXPECT_GT(sum.failovers, 0U);
   EXPECT_GT(sum.expulsions, 0U);
+  using enum wire::LockMessageType;
+  for (const auto type : {kDelegate, kDelegateSpan, kRecallSpans, kBorrow, kEndLoan, kReturnSpan}) {
+    EXPECT_GT(sum.messages[type], seeds / 4) << static_cast<int>(type);
+  }
 }
 
 void ExpectFound(Mutant mutant, const std::set<std::string>& checks) {
@@ -62,6 +67,26 @@ TEST(PlantedLockBug, DelegateReturnsATableWithoutItsLocks) {
 
 TEST(PlantedLockBug, DelegateTrustsASnapshotFromBeforeTheDelegation) {
   ExpectFound(Mutant::kDelegateTrustsOldSnapshot, {"needless_abort"});
+}
+
+TEST(PlantedLockBug, AKeyIsGrantedBeforeItIsLent) {
+  ExpectFound(Mutant::kLoanNotAwaited, {"exclusion", "needless_abort"});
+}
+
+TEST(PlantedLockBug, AKeyIsLentWithoutItsLocks) {
+  ExpectFound(Mutant::kLoanWithoutLocks, {"exclusion", "needless_abort"});
+}
+
+TEST(PlantedLockBug, ALoanEndsWhileAnotherWriterHoldsTheKey) {
+  ExpectFound(Mutant::kLoanEndsWhileHeld, {"exclusion", "needless_abort"});
+}
+
+TEST(PlantedLockBug, CommitsDuringALoanAreIgnored) {
+  ExpectFound(Mutant::kLoanLeavesNoTrace, {"needless_abort"});
+}
+
+TEST(PlantedLockBug, ASpanIncludesKeysThatOthersHold) {
+  ExpectFound(Mutant::kSpanIncludesLockedKeys, {"exclusion", "needless_abort"});
 }
 
 TEST(PlantedLockBug, LocalWaitsAreNotReported) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/locks/ranges.h"
+
 namespace borealis::lock_sim {
 namespace {
 
@@ -104,22 +106,39 @@ void Transaction::PlanUpdates() {
   // Mostly each writer keeps to one table, so that tables are delegated and recalled.
   const uint64_t home = owner_.session.incarnation.value() == 1 ? 1 : 2;
   for (uint64_t statements = 1 + random_->Uniform(2); statements > 0; --statements) {
-    const uint64_t table = random_->Uniform(200) == 0 ? 1 + random_->Uniform(kTables) : home;
-    PlanStatement(TableId(static_cast<uint32_t>(table)));
+    const bool strays = database_->home_rows || random_->Uniform(200) == 0;
+    const auto table = static_cast<uint32_t>(strays ? 1 + random_->Uniform(kTables) : home);
+    std::vector<TableId> tables{TableId(table)};
+    if (strays && random_->Uniform(3) == 0) tables.emplace_back(1 + table % kTables);
+    PlanStatement(tables);
   }
 }
 
-void Transaction::PlanStatement(TableId table) {
-  PlanTableLock(table, LockKind::kRowExclusive);
-  steps_.emplace_back([this, table] {
+uint32_t Transaction::DrawRow() {
+  const bool at_home = database_->home_rows && random_->Uniform(10) != 0;
+  const uint64_t home = 2 * owner_.session.incarnation.value();
+  return static_cast<uint32_t>((home + random_->Uniform(at_home ? 2 : kRows)) % kRows);
+}
+
+void Transaction::PlanStatement(const std::vector<TableId>& tables) {
+  for (const TableId table : tables) PlanTableLock(table, LockKind::kRowExclusive);
+  // The snapshot may be older than a whole loan.
+  if (random_->Uniform(16) == 0) steps_.insert(steps_.end(), 40, [] {});
+  // A range lock makes all writers return their spans. This one contains no row.
+  if (random_->Uniform(100) == 0) {
+    steps_.emplace_back([this, key = RowKey(tables[0], kRows)] {
+      client_->HoldRange(owner_, {locks::RangeKey(key, key), LockKind::kKeyShare});
+    });
+  }
+  steps_.emplace_back([this, tables] {
     locks::LockRequest request{.items = {}, .snapshot = snapshot_};
     const auto kind = static_cast<LockKind>(1 + random_->Uniform(4));
-    const uint64_t first = random_->Uniform(kRows);
     request.policy =
         static_cast<wire::LockPolicy>(random_->Uniform(4) == 0 ? random_->Uniform(3) : 0);
-    for (uint64_t i = random_->Uniform(2) + 1; i > 0; --i) {
-      const Bytes key = RowKey(table, static_cast<uint32_t>((first + i) % kRows));
-      if (!client_->Covers(owner_, key, kind) && std::ranges::count(incremented_, key) == 0) {
+    for (uint64_t i = random_->Uniform(2 * tables.size()) + 1; i > 0; --i) {
+      const Bytes key = RowKey(tables[i % tables.size()], DrawRow());
+      if (!client_->Covers(owner_, key, kind) && std::ranges::count(incremented_, key) == 0 &&
+          std::ranges::count(request.items, key, &wire::LockItem::key) == 0) {
         request.items.push_back({key, kind});
       }
     }
@@ -138,9 +157,9 @@ void Transaction::OnRowsLocked(const std::vector<wire::LockItem>& items,
     return client_->Release(owner_, items);
   }
   if (!answer.items.empty()) snapshot_ = std::max(snapshot_, answer.version);
-  const TableId table = wire::LockedTable(items[0].key);
-  const uint64_t descriptor = UseDescriptor(table);
   for (const auto& [key, kind] : items) {
+    const TableId table = wire::LockedTable(key);
+    const uint64_t descriptor = UseDescriptor(table);
     if (kind < LockKind::kNoKeyUpdate) {
       request_.AddPoint(static_cast<AccessKind>(kind), wire::Op::kNone, key, {}, snapshot_);
       continue;

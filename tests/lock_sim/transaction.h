@@ -30,7 +30,8 @@ class Transaction {
 
  private:
   void PlanUpdates();
-  void PlanStatement(TableId table);
+  void PlanStatement(const std::vector<TableId>& tables);
+  uint32_t DrawRow();
   void PlanIndexBuild(TableId table);
   void PlanOnlineIndexStep(TableId table);
   void PlanTableLock(TableId table, wire::LockKind kind);

@@ -63,16 +63,56 @@ GROUP BY kind, datname, schema_name, table_name, key
 ORDER BY 1 DESC, 4 LIMIT $1)"};
 }
 
+TopView WritersView() {
+  return {"writers",
+          {{"writer", "WRITER"},
+           {"commits", "COMMITS/S", true},
+           {"shared", "SHARED/S", true},
+           {"lockRequests", "LOCK REQUESTS/S", true},
+           {"cpuPercent", "CPU %", true},
+           {"waiting", "WAITING", true},
+           {"limitedBy", "LIMITED BY"}},
+          R"(SELECT writer, round(commits_per_second), round(shared_per_second),
+       round(lock_requests_per_second), round(100 * cpu),
+       round((lock_holders + lock_requests + commits + read_rounds + member_reads)::numeric, 1),
+       limited_by
+FROM borealis.throughput ORDER BY cpu DESC, writer LIMIT $1)",
+          /*optional=*/true};
+}
+
+// Takes the kinds in turn, so that many rows with short waits do not hide the ranges.
+TopView KeysView() {
+  return {"keys",
+          {{"kind", "KIND"},
+           {"waitedMs", "WAITED MS", true},
+           {"locks", "LOCKS", true},
+           {"loans", "LOANS", true},
+           {"writers", "WRITERS"},
+           {"database", "DATABASE"},
+           {"table", "TABLE"},
+           {"key", "KEY"}},
+          R"(SELECT kind, sum(waited_ms), sum(locks), sum(loans),
+       string_agg(writer, ', ' ORDER BY writer), datname, schema_name || '.' || table_name,
+       CASE kind WHEN 'range' THEN concat(key, ' .. ', end_key) ELSE key END
+FROM borealis.hot_keys
+GROUP BY kind, datname, schema_name, table_name, index_name, key, end_key
+ORDER BY row_number() OVER (PARTITION BY kind ORDER BY sum(waited_ms) DESC, sum(locks) DESC), 2 DESC
+LIMIT $1)",
+          /*optional=*/true};
+}
+
 }  // namespace
 
 const std::vector<TopView>& TopViews() {
-  static const std::vector<TopView> views = {StatementsView(), WaitsView(), ConflictsView()};
+  static const std::vector<TopView> views = {StatementsView(), WaitsView(), ConflictsView(),
+                                             WritersView(), KeysView()};
   return views;
 }
 
 Result<kube::Json> RunTopView(sql_client::Connection& connection, const TopView& view, int limit) {
   const sql_client::Answer answer =
       connection.Execute(view.sql, {std::to_string(limit)}, std::chrono::seconds(15));
+  if (view.optional && answer.sqlstate == "42P01") return kube::Json::array();
   if (!answer.ok) {
     const bool lasting = answer.sqlstate.starts_with("42") || answer.sqlstate.starts_with("0A");
     return Status(lasting ? Code::kInvalidArgument : Code::kUnavailable,

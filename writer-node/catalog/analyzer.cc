@@ -269,7 +269,11 @@ Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
 }
 
 void AutoAnalyzer::Run() {
-  while (env::FiberSleep(kAutoInterval).ok()) RunOnce();
+  seen_ = catalog_->Latest();
+  // Writers that start together take turns, so that each can see what the others have done.
+  const uint64_t turn = catalog_->manager()->storage()->incarnation().value() * 13 % 34;
+  env::Duration pause = kAutoInterval + env::Duration(kAutoInterval) * static_cast<int>(turn) / 34;
+  while (env::FiberSleep(std::exchange(pause, kAutoInterval)).ok()) RunOnce();
 }
 
 void AutoAnalyzer::RunOnce() {
@@ -284,12 +288,17 @@ void AutoAnalyzer::RunOnce() {
       const TablePtr table = snapshot->FindTable(table_id);
       if (table == nullptr) continue;
       if (table->primary.id != index_id || table->persistence == Persistence::kTemporary) break;
+      // Somebody else has just analyzed it. It stays due, as changes may have followed.
+      if (seen_ != nullptr &&
+          seen_->FindStatistics(table_id) != catalog_->Latest()->FindStatistics(table_id))
+        return false;
       const double rows = TableStatistics(*snapshot, *table).rows().value_or(0);
       return static_cast<double>(entry.second) >= kAutoRowsMin + kAutoShare * rows &&
              Analyze(oid, table_id).ok();
     }
     return true;  // these were no rows of a table that still exists
   });
+  seen_ = catalog_->Latest();
 }
 
 Status AutoAnalyzer::Analyze(Oid database, TableId table_id) {

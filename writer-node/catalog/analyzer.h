@@ -28,6 +28,7 @@ class AutoAnalyzer {
 
   Catalog* const catalog_;
   txn::WriteCounts unanalyzed_;
+  SnapshotPtr seen_;  // at the end of the last round
 };
 
 }  // namespace borealis::catalog

@@ -18,6 +18,13 @@ constexpr VirtualShape kBorealisShapes[] = {
      "occurred_at:timestamptz kind:text datname:name schema_name:name table_name:name key:text "
      "waited_ms:int8 pid:int4 writer:text query:text other_pid:int4 other_writer:text "
      "other_query:text"},
+    {12952, "throughput",
+     "writer:text limited_by:text commits_per_second:float8 shared_per_second:float8 "
+     "lock_requests_per_second:float8 cpu:float8 lock_holders:float8 lock_requests:float8 "
+     "commits:float8 read_rounds:float8 member_reads:float8"},
+    {12953, "hot_keys",
+     "writer:text kind:text datname:name schema_name:name table_name:name index_name:name "
+     "key:text end_key:text locks:int8 loans:int8 waited_ms:int8"},
 };
 
 sql::Datum ZeroOfType(const sql::TypeInfo& type) {

@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "writer-node/catalog/analyzer.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/catalog/sweeper.h"
@@ -115,6 +116,23 @@ TEST(Catalog, ExactlyOneWriterBootstraps) {
     a.storage.BeforeNextCommit([&] { b.Start(); });
     a.Start();
     EXPECT_EQ(a.catalog.Latest()->FindRole("postgres")->scram_verifier, "verifier-of-w-1");
+  });
+}
+
+TEST(AutoAnalyzer, PutsOffATableThatAnotherWriterHasJustAnalyzed) {
+  InCluster([](FakeCluster& cluster, Writer& a, Writer& b) {
+    ASSERT_EQ(a.Run(kParent), "");
+    AutoAnalyzer first(&a.catalog), second(&b.catalog);
+    second.RunOnce();
+    for (int id = 0; id < 600; ++id)
+      (id % 2 == 0 ? a : b).Insert(*a.Table("parent"), {sql::Datum::Int(id)});
+    const Version loaded = cluster.version();
+    first.RunOnce();
+    ASSERT_TRUE(b.Table("parent"));  // waits for the stream
+    second.RunOnce();
+    EXPECT_EQ(cluster.version(), loaded.Plus(1));
+    second.RunOnce();
+    EXPECT_EQ(cluster.version(), loaded.Plus(2));
   });
 }
 

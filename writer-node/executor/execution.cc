@@ -1,6 +1,7 @@
 // The top of an execution: streaming for what only reads, run-to-the-end for what changes or locks
 // rows, and the one loop that runs a statement again.
 #include "common/env/loop_lock.h"
+#include "common/sql/long_work.h"
 #include "writer-node/catalog/definition_fence.h"
 #include "writer-node/executor/before_images.h"
 #include "writer-node/executor/code_host.h"
@@ -10,6 +11,7 @@
 #include "writer-node/executor/shortcuts.h"
 #include "writer-node/executor/spool.h"
 #include "writer-node/executor/state.h"
+#include "writer-node/txn/commit_sharing.h"
 #include "writer-node/txn/restart_scope.h"
 
 namespace borealis::executor {
@@ -19,6 +21,8 @@ namespace {
 // A statement that has been overtaken this often gives up with 40001: somebody else gets through
 // each time.
 constexpr int kTurnsMax = 64;
+// A longer row of RETURNING might be sent before the commit.
+constexpr size_t kSharedAnswerBytesMax = 2048;
 
 // The scan of an UPDATE or DELETE by whole primary keys, whose rows can be locked before they are
 // read; else null.
@@ -98,8 +102,12 @@ struct Execution::Impl {
     const bool locks_only = txn.waits() && plan->command == planner::CommandKind::kSelect;
     start_local =
         state.context.auto_commit && plan->point_access_only && AnswerTells() && !locks_only;
-    txn.BeginStatement(
-        {.start_local = start_local, .shortcut = shortcut, .begun = state.context.begun});
+    txn.BeginStatement({.start_local = start_local,
+                        .shortcut = shortcut,
+                        .begun = state.context.begun,
+                        .confirms = plan->visible > 0});
+    if (state.context.auto_commit)
+      txn.ShareCommit(state.context.may_share_commit && MayShareCommit(*plan));
     // A value that was drawn before a wait must not be used after it.
     state.restart_scope = &scope.emplace(&txn, state.context.auto_commit, /*redraws=*/!plan->acts);
   }
@@ -130,7 +138,14 @@ struct Execution::Impl {
     if (plan->read_only) return {Turn::kAnswer, OpenQuery()};
     txn::Txn& txn = state.txn();
     scope->BeginTurn();
-    const SqlStatus status = AwaitLocks(RunOnce());
+    SqlStatus status = RunOnce();
+    if (txn.sharing() != nullptr && state.context.auto_commit) {
+      const bool shares =
+          status.ok() && state.rows_affected == 1 && answer_bytes <= kSharedAnswerBytesMax;
+      if (txn.sharing()->is_guest()) return EndGuestTurn(shares);
+      if (!shares) txn.ShareCommit(false);
+    }
+    status = AwaitLocks(std::move(status));
     if (state.plan_outdated) return {Turn::kAnswer, status};
     if (txn.failure() == txn::FailureKind::kStaleStatement && !status.ok()) {
       may_hold_rows = true;
@@ -138,6 +153,7 @@ struct Execution::Impl {
       // A new snapshot also in repeatable read: the old one is this statement's own.
       txn.RestartStatement();
       ReleaseIfRowIsGone(changed);
+      if (txn.sharing() != nullptr) txn.sharing()->Enter();
       return {txn.waits() ? Turn::kWaited : Turn::kOvertaken};
     }
     const bool nothing = AnswerTells() && state.rows_affected == 0 && rows.empty();
@@ -164,6 +180,16 @@ struct Execution::Impl {
       return {Turn::kAnswer, nothing ? Settle(status) : status};
     // The caller still checks the plan against the catalog at the strong snapshot.
     return {RejectsGivenRow(*plan, status) ? Turn::kAnswer : Turn::kOvertaken, status};
+  }
+
+  // A guest has read a row that is not committed yet. Unless it can join that commit, not even an
+  // error may be answered from it.
+  Turn EndGuestTurn(bool shares) {
+    txn::Txn& txn = state.txn();
+    if (shares && txn.sharing()->Fits()) return {};
+    txn.RestartStatement();
+    txn.ShareCommit(false);
+    return {Turn::kWaited};
   }
 
   // A statement keeps its locks when it runs again, so that it gets on. But the row of a key that
@@ -229,6 +255,7 @@ struct Execution::Impl {
 
   SqlStatus RunOnce() {
     rows.Clear();
+    answer_bytes = 0;
     root = nullptr;
     state.ResetForTurn();
     SQL_RETURN_IF_ERROR(RecordTables());
@@ -251,6 +278,7 @@ struct Execution::Impl {
     for (;;) {
       SQL_ASSIGN_OR_RETURN(bool more, root->Next(&row));
       if (!more) return state.changes == nullptr ? SqlStatus() : state.changes->Finish();
+      if (rows.empty()) answer_bytes = sql::WeightOf(row);
       SQL_RETURN_IF_ERROR(rows.Push(row));
     }
   }
@@ -258,6 +286,7 @@ struct Execution::Impl {
   planner::PlanRef plan;
   std::optional<uint64_t> notice_mark;
   bool start_local = false;
+  size_t answer_bytes = 0;     // of the first row
   bool may_hold_rows = false;  // a turn has gone so far as to lock rows
   txn::Shortcut shortcut = txn::Shortcut::kNone;
   std::optional<txn::RestartScope> scope;

@@ -56,6 +56,8 @@ struct ExecContext {
   // The transaction is this statement only, and nothing went to the client: an eligible plan
   // (Plan::point_access_only) may start at the local version.
   bool auto_commit = false;
+  // Besides, a small answer will not leave before the commit, and a 40001 will be retried.
+  bool may_share_commit = false;
   // The caller has begun the statement, and has read nothing for it but the catalog that the plan
   // was made for (StatementOptions::begun). It looks afterwards whether the plan stands for the
   // snapshot that the transaction has then.

@@ -17,9 +17,15 @@ bool ReadsOnceWhenOpened(const planner::PlanNode& node) {
          ReadsOnceWhenOpened(*static_cast<const planner::UnaryNode&>(node).child);
 }
 
+bool GetsOneRow(const planner::PlanNode& node) {
+  if (node.kind != NodeKind::kPointGet) return false;
+  const auto& get = static_cast<const planner::PointGet&>(node);
+  return get.keys.size() == 1 && get.array_column < 0;
+}
+
 bool LocksWhatItReads(const planner::Plan& plan) {
   const planner::DmlNode* dml = MainDmlNode(plan);
-  if (dml == nullptr || dml != plan.root.get() || plan.visible > 0) return false;
+  if (dml == nullptr || dml != plan.root.get()) return false;
   const planner::PlanNode& input = *dml->child;
   if (dml->kind == NodeKind::kInsert) {
     return input.kind == NodeKind::kResult ||
@@ -33,7 +39,36 @@ bool LocksWhatItReads(const planner::Plan& plan) {
          static_cast<const planner::PointGet&>(input).table == dml->table;
 }
 
+// Returns the table of a SELECT ... FOR UPDATE that waits for one row by its key; else null.
+const catalog::TableDescriptor* TableOfPointLock(const planner::PlanNode& node) {
+  if (node.kind == NodeKind::kProject || node.kind == NodeKind::kLimit) {
+    return TableOfPointLock(*static_cast<const planner::UnaryNode&>(node).child);
+  }
+  if (node.kind != NodeKind::kLockRows) return nullptr;
+  const auto& lock = static_cast<const planner::LockRows&>(node);
+  const planner::PlanNode* input = lock.child.get();
+  if (input->kind == NodeKind::kProject)
+    input = static_cast<const planner::UnaryNode*>(input)->child.get();
+  const bool fits = lock.targets.size() == 1 && lock.targets[0].wait == parser::LockWait::kBlock &&
+                    GetsOneRow(*input);
+  return fits ? lock.targets[0].table.get() : nullptr;
+}
+
+// Where this writer grants the locks, there is no trip that a round could share.
+bool OverlapsRound(const planner::Plan& plan, const txn::Txn& txn) {
+  if (plan.acts) return false;
+  if (LocksWhatItReads(plan)) return txn.LocksAtLeader(MainDmlNode(plan)->table->id);
+  const catalog::TableDescriptor* table = TableOfPointLock(*plan.root);
+  return table != nullptr && !plan.calls_volatile && txn.LocksAtLeader(table->id);
+}
+
 }  // namespace
+
+bool MayShareCommit(const planner::Plan& plan) {
+  return plan.root->kind == NodeKind::kUpdate && plan.point_access_only && !plan.acts &&
+         !plan.code.runs && !plan.modifying_ctes && plan.subplans.empty() &&
+         LocksWhatItReads(plan) && GetsOneRow(*MainDmlNode(plan)->child);
+}
 
 txn::Shortcut ShortcutFor(const planner::Plan& plan, const ExecContext& context) {
   if (context.auto_commit || !plan.point_access_only || plan.code.runs || plan.modifying_ctes ||
@@ -41,7 +76,9 @@ txn::Shortcut ShortcutFor(const planner::Plan& plan, const ExecContext& context)
     return txn::Shortcut::kNone;
   }
   if (!plan.read_only) {
-    return LocksWhatItReads(plan) ? txn::Shortcut::kLockedRows : txn::Shortcut::kNone;
+    const bool takes =
+        plan.visible > 0 ? OverlapsRound(plan, *context.txn) : LocksWhatItReads(plan);
+    return takes ? txn::Shortcut::kLockedRows : txn::Shortcut::kNone;
   }
   const bool may_be_own =
       context.txn->has_writes() && !plan.calls_volatile && ReadsOnceWhenOpened(*plan.root);
@@ -49,6 +86,7 @@ txn::Shortcut ShortcutFor(const planner::Plan& plan, const ExecContext& context)
 }
 
 IndexId FollowedIndex(const planner::Plan& plan, uint64_t rows_affected) {
+  if (plan.visible > 0) return {};
   const planner::PlanNode& input = *MainDmlNode(plan)->child;
   if (input.kind != NodeKind::kPointGet) return {};
   const auto& get = static_cast<const planner::PointGet&>(input);

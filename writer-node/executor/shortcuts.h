@@ -14,4 +14,7 @@ txn::Shortcut ShortcutFor(const planner::Plan& plan, const ExecContext& context)
 // has led to one. An entry cannot change while its row is locked.
 IndexId FollowedIndex(const planner::Plan& plan, uint64_t rows_affected);
 
+// Returns whether the plan updates one row by its key, and has no other effect.
+bool MayShareCommit(const planner::Plan& plan);
+
 }  // namespace borealis::executor

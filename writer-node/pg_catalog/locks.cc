@@ -1,4 +1,6 @@
-// The views of locks and conflicts, which cover all writers.
+// The views of locks, conflicts and load, which cover all writers.
+#include <cmath>
+
 #include "common/sql/lock_view.h"
 #include "writer-node/pg_catalog/row_maker.h"
 
@@ -35,10 +37,50 @@ void BorealisConflicts(RowMaker& rows) {
   }
 }
 
+void BorealisThroughput(RowMaker& rows) {
+  auto* view = dynamic_cast<sql::LockView*>(rows.context().session);
+  if (view == nullptr) return;
+  const auto writers = view->Throughput();
+  if (!writers.ok()) return rows.Fail(writers.status());
+  const auto set = [&rows](const char* column, double value) {
+    rows.Set(column, sql::Datum::Double(std::round(value * 100) / 100));
+  };
+  for (const sql::ThroughputRow& row : *writers) {
+    rows.Add().Str("writer", row.writer).Str("limited_by", row.limited_by);
+    set("commits_per_second", row.commit_rate);
+    set("shared_per_second", row.shared_commit_rate);
+    set("lock_requests_per_second", row.lock_request_rate);
+    set("cpu", row.cpu);
+    set("lock_holders", row.lock_holders);
+    set("lock_requests", row.lock_requests);
+    set("commits", row.commits);
+    set("read_rounds", row.rounds);
+    set("member_reads", row.member_reads);
+  }
+}
+
+void BorealisHotKeys(RowMaker& rows) {
+  auto* view = dynamic_cast<sql::LockView*>(rows.context().session);
+  if (view == nullptr) return;
+  const auto keys = view->HotKeys();
+  if (!keys.ok()) return rows.Fail(keys.status());
+  for (const sql::HotKeyRow& row : *keys) {
+    rows.Add().Str("writer", row.writer).Str("kind", row.kind).Str("datname", row.database);
+    rows.Str("schema_name", row.schema).Str("table_name", row.table);
+    rows.NonEmpty("index_name", row.index)
+        .NonEmpty("key", row.key)
+        .NonEmpty("end_key", row.end_key);
+    rows.Int("locks", row.locks).Int("loans", row.loans).Int("waited_ms", row.waited_ms);
+  }
+}
+
 }  // namespace
 
 std::vector<VirtualSource> LockSources() {
-  return {{"pg_locks", PgLocks}, {"conflicts", BorealisConflicts}};
+  return {{"pg_locks", PgLocks},
+          {"conflicts", BorealisConflicts},
+          {"throughput", BorealisThroughput},
+          {"hot_keys", BorealisHotKeys}};
 }
 
 }  // namespace borealis::catalog

@@ -42,6 +42,7 @@ sql::SqlStatus ClientOutput::SendRow(const Portal& portal,
     out.TruncateTo(start);
     return status;
   }
+  if (holds_rows_) return {};
   Status flushed = connection_.FlushIfLarge();
   if (flushed.ok()) return {};
   closed_ = true;

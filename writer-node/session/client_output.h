@@ -39,10 +39,15 @@ class ClientOutput {
   // Returns whether the session has to end before it reads on.
   bool closed() const { return closed_; }
 
+  // While rows are held, none leaves the writer, so all can still be taken back.
+  void set_holds_rows(bool holds) { holds_rows_ = holds; }
+  bool holds_rows() const { return holds_rows_; }
+
  private:
   pgwire::Connection& connection_;
   Settings& settings_;
   const obs::Logger& logger_;
+  bool holds_rows_ = false;
   bool closed_ = false;
 };
 

@@ -9,6 +9,7 @@
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/session/conflict_log.h"
+#include "writer-node/session/load_monitor.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/statement_context.h"
 
@@ -59,6 +60,21 @@ void ShowConflictTable(const ConflictRecord& record, const catalog::CatalogSnaps
   const bool reads = executor::MayReadKeys(database, role, *table, IndexId(record.index));
   row->key =
       reads ? executor::DescribeKey(*table, IndexId(record.index), record.key) : kHiddenFromRole;
+}
+
+// A span's bound may end within a column, and stands for the least key that begins so. Returns ""
+// for the edge of the index, and hexadecimal digits if no value begins so.
+std::string DescribeBound(const catalog::TableDescriptor& table, IndexId index,
+                          const Bytes& bound) {
+  constexpr size_t kPaddingMax = 16;  // completes a uuid
+  if (wire::KeySuffix(bound).empty()) return "";
+  for (size_t zeros = 0; zeros <= kPaddingMax; ++zeros) {
+    for (const Bytes& key : {bound + Bytes(zeros, '\0'), bound + Bytes(zeros, '\0') + '\1'}) {
+      std::string text = executor::DescribeKey(table, index, key);
+      if (text.starts_with('(') && pgwire::ValidUtf8(text)) return text;
+    }
+  }
+  return ToHex(wire::KeySuffix(bound));
 }
 
 }  // namespace
@@ -135,6 +151,49 @@ sql::SqlResult<std::vector<sql::ConflictRow>> LockViews::Conflicts() {
     row.own = ShowParty(record.own, access);
     row.other = ShowParty(record.other, access);
     ShowConflictTable(record, *database, role, &row);
+  }
+  return rows;
+}
+
+sql::SqlResult<std::vector<sql::ThroughputRow>> LockViews::Throughput() {
+  env::HoldLoopLock();
+  SQL_ASSIGN_OR_RETURN_BASE(auto rows, lock_context_->manager().load().Throughput());
+  return rows;
+}
+
+// A key is data of its table. Grants in another database do not count, since the role may be unable
+// to connect to it.
+sql::SqlResult<std::vector<sql::HotKeyRow>> LockViews::HotKeys() {
+  env::HoldLoopLock();
+  SQL_ASSIGN_OR_RETURN_BASE(const auto records, lock_context_->manager().load().HotKeys());
+  const catalog::SnapshotPtr catalog = lock_context_->services().catalog->Latest();
+  const catalog::RoleAccess access(*catalog, lock_context_->rights());
+  std::vector<sql::HotKeyRow> rows;
+  if (!access.HasPrivilegesOf(catalog::kReadAllStatsRoleOid)) return rows;
+  SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr own, lock_context_->ExactCatalog());
+  for (const HotKeyRecord& record : records) {
+    sql::LockRow place;
+    if (record.key.size() < wire::kTableLockKeyBytes ||
+        !NameLockedTable(*catalog, wire::LockedTable(record.key), &place)) {
+      continue;
+    }
+    const catalog::SnapshotPtr database = catalog->ForDatabase(place.database);
+    const catalog::TablePtr table = database->FindTable(wire::LockedTable(record.key));
+    if (table == nullptr) continue;
+    rows.push_back({record.writer, record.kind, database->database().name, table->schema,
+                    table->name, "", "", static_cast<int64_t>(record.locks),
+                    static_cast<int64_t>(record.loans), record.waited_us / 1000});
+    const std::optional<wire::KeyPrefix> prefix = wire::ParseKeyPrefix(record.key);
+    if (!prefix) continue;
+    const bool reads =
+        (access.superuser() || place.database == own->database().oid) &&
+        executor::MayReadKeys(*database, lock_context_->current_role(), *table, prefix->index);
+    const auto show = [&](const Bytes& key) -> std::string {
+      return reads || key.empty() ? DescribeBound(*table, prefix->index, key) : kHiddenFromRole;
+    };
+    rows.back().key = show(record.key);
+    rows.back().end_key = show(record.end);
+    if (const auto* index = table->FindIndex(prefix->index)) rows.back().index = index->name;
   }
   return rows;
 }

@@ -1,4 +1,4 @@
-// Implements pg_locks, pg_blocking_pids and borealis.conflicts for a session.
+// Implements pg_locks, pg_blocking_pids and the views of the schema borealis for a session.
 #pragma once
 
 #include <chrono>
@@ -25,6 +25,8 @@ class LockViews : public sql::LockView {
 
   sql::SqlResult<std::vector<sql::LockRow>> Locks() override;
   sql::SqlResult<std::vector<sql::ConflictRow>> Conflicts() override;
+  sql::SqlResult<std::vector<sql::ThroughputRow>> Throughput() override;
+  sql::SqlResult<std::vector<sql::HotKeyRow>> HotKeys() override;
 
  private:
   StatementContext* const lock_context_;

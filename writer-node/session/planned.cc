@@ -6,6 +6,7 @@
 #include "writer-node/session/history/history_session.h"
 #include "writer-node/session/portal_planner.h"
 #include "writer-node/session/table_locks.h"
+#include "writer-node/txn/commit_sharing.h"
 
 namespace borealis::session {
 namespace {
@@ -163,6 +164,7 @@ executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snaps
   context.params = params;
   context.virtual_tables = &virtual_tables_;
   context.auto_commit = auto_commit;
+  context.may_share_commit = auto_commit && may_share_commit_;
   SpillPolicy policy = Spilling();
   context.work_mem = std::min(policy.memory_bytes, kWorkMemBytesMax);
   context.memory_max = std::min(policy.space.workspace->memory_limit() / 4, kStatementBytesMax);
@@ -195,6 +197,7 @@ sql::SqlStatus Session::StartPlanned(Portal* portal, bool auto_commit) {
   const auto start = [&planner] { return executor::Execution::Start(&planner); };
   SQL_ASSIGN_OR_RETURN(portal->run,
                        portal->watch == nullptr ? start() : portal->watch->Timed(start));
+  if (txn->sharing() != nullptr && txn->sharing()->is_guest()) output_.set_holds_rows(true);
   portal->plan = planner.plan();
   portal->started = true;
   portal->savepoints = block_.savepoints();

@@ -238,6 +238,7 @@ class Session final : private StatementRunner {
 
   // The running statement.
   bool began_transaction_ = false;      // no statement came before it in its transaction
+  bool may_share_commit_ = false;       // for ExecContext
   bool several_statements_ = false;     // it belongs to a simple query that has others
   int nesting_ = 0;                     // of RunNested
   const Portal* ddl_portal_ = nullptr;  // while it runs; has the parameters of CREATE TABLE AS

@@ -6,6 +6,7 @@
 #include "writer-node/session/admission/client_census.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/conflict_log.h"
+#include "writer-node/session/load_monitor.h"
 #include "writer-node/session/notification_hub.h"
 #include "writer-node/session/resources/shared_resources.h"
 #include "writer-node/session/session.h"
@@ -60,7 +61,8 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
       resources_(
           std::make_unique<SharedResources>(std::max<size_t>(services.session_loops.size(), 1))),
       fibers_(*services.loop),
-      conflicts_(std::make_unique<ConflictLog>(this)) {
+      conflicts_(std::make_unique<ConflictLog>(this)),
+      load_(std::make_unique<LoadMonitor>(this)) {
   sessions_gauge_ = metrics.AddCallback("borealis_session_sessions", "Sessions that are logged in.",
                                         {}, [this] { return static_cast<double>(logged_in_); });
 }

@@ -37,6 +37,7 @@ namespace borealis::session {
 class ClientCensus;
 class ClusterView;
 class ConflictLog;
+class LoadMonitor;
 class NotificationHub;
 class Session;
 class SharedResources;
@@ -145,6 +146,7 @@ class SessionManager {
   SharedResources& resources() { return *resources_; }
   LoginThrottle& throttle() { return throttle_; }
   ConflictLog& conflicts() { return *conflicts_; }
+  const LoadMonitor& load() const { return *load_; }
   NotificationHub& notifications() { return *notifications_; }
   replication::Hub& replication() { return replication_; }
   const replication::Hub& replication() const { return replication_; }
@@ -185,6 +187,7 @@ class SessionManager {
   const std::unique_ptr<SharedResources> resources_;
   env::FiberGroup fibers_;
   const std::unique_ptr<ConflictLog> conflicts_;
+  const std::unique_ptr<LoadMonitor> load_;
 };
 
 }  // namespace borealis::session

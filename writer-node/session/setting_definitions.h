@@ -85,6 +85,7 @@ enum class SettingId : uint8_t {
   kWorkMem,
   kHelpersMax,
   kWriter,
+  kAffinity,
   kOther,
 };
 

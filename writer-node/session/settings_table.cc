@@ -148,6 +148,8 @@ void AddOwn(std::vector<SettingDefinition>* all) {
                    SettingUnit::kNone),
        Text(kAsOf, "borealis.as_of", "", "A time or a version at which transactions read."),
        Internal(Text(kWriter, "borealis.writer", "", "The name of this writer.")),
+       Internal(Text(kAffinity, "borealis.affinity", "",
+                     "The key by which the pooler chooses a writer. It is given when connecting.")),
        Reported(Text(kApplicationName, "application_name", "",
                      "Sets the application name to be reported.")),
        Choice(

@@ -1,6 +1,7 @@
 // Admits an authenticated client to its database, and gives the session its first settings.
 #include <algorithm>
 
+#include "common/pooling/startup_options.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/admission/client_census.h"
 #include "writer-node/session/login.h"
@@ -14,17 +15,7 @@ using NamedValues = std::vector<catalog::NamedValue>;
 
 // Reads the parameter `options`: "-c name=value --name=value -cname=value", with backslash escapes.
 sql::SqlStatus ParseOptions(std::string_view text, NamedValues* out) {
-  std::vector<std::string> words(1);
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\\' && i + 1 < text.size()) {
-      words.back() += text[++i];
-    } else if (text[i] != ' ' && text[i] != '\t' && text[i] != '\n') {
-      words.back() += text[i];
-    } else if (!words.back().empty()) {
-      words.emplace_back();
-    }
-  }
-  if (words.back().empty()) words.pop_back();
+  const std::vector<std::string> words = pooling::SplitStartupOptions(text);
   for (size_t i = 0; i < words.size(); ++i) {
     if (!words[i].starts_with("-c") && !words[i].starts_with("--")) {
       return {"42601", "invalid command-line argument for server process: " + words[i]};
@@ -171,7 +162,13 @@ sql::SqlStatus ApplyFirstSettings(const SessionParts& session,
   const bool superuser = catalog::RoleAccess(snapshot, session.role.current()).superuser();
   session.settings.SetInternal(SettingId::kIsSuperuser, superuser ? "on" : "off");
   SQL_ASSIGN_OR_RETURN(const NamedValues requested, RequestedSettings(packet));
-  for (const catalog::NamedValue& setting : requested) SQL_RETURN_IF_ERROR(apply(setting));
+  for (const catalog::NamedValue& setting : requested) {
+    if (FoldSettingText(setting.name) == pooling::kAffinitySetting) {
+      session.settings.SetInternal(SettingId::kAffinity, setting.value);
+    } else {
+      SQL_RETURN_IF_ERROR(apply(setting));
+    }
+  }
   session.settings.EndTransaction(/*committed=*/true);
   session.settings.SetInternal(SettingId::kTransactionIsolation,
                                session.settings.Text(SettingId::kDefaultTransactionIsolation));

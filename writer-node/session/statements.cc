@@ -15,6 +15,8 @@ namespace {
 // first, and whoever has lost most waits least.
 constexpr int kGrowingTurns = 6;
 constexpr env::Duration kRetryTimeMax = std::chrono::seconds(5);
+// With no more output than this waiting, a small answer does not fill the connection's buffer.
+constexpr size_t kSharedOutputBytesMax = 16u << 10;
 
 env::Duration PauseCap(int attempt) {
   const int exponent = attempt < kGrowingTurns ? attempt : 2 * kGrowingTurns - 1 - attempt;
@@ -76,9 +78,20 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
   env::MonotonicTime began = statement_.began();
   for (int attempt = 0;; ++attempt) {
     *outcome = {};
+    may_share_commit_ =
+        attempt == 0 && mark < kSharedOutputBytesMax && settings_.Int(SettingId::kRetriesMax) > 0;
     SQL_RETURN_IF_ERROR(block_.StartImplicit());
     HistorySession::FollowSetting(*this);
     SqlStatus status = work(outcome);
+    // The guest of a shared commit has read a row that is not committed. If its answer cannot wait
+    // in the buffer, or could not be formatted, it runs again alone.
+    const bool is_guest = output_.holds_rows();
+    output_.set_holds_rows(false);
+    if (is_guest && (!status.ok() || out.size() > 2 * kSharedOutputBytesMax)) {
+      status = statement_.cancelled()
+                   ? statement_.CancelStatus()
+                   : SqlStatus("40001", "could not serialize access due to concurrent update");
+    }
     // Whoever has waited long for a row has not lost often.
     if (block_.txn() != nullptr) began += block_.txn()->lock_wait();
     portals_.StopRuns();
@@ -97,6 +110,7 @@ sql::SqlStatus Session::RunAutoCommit(const Work& work, Outcome* outcome) {
     // Rows, notices and COPY's invitation that went out cannot be taken back, nor advisory locks.
     const bool unseen = connection_.bytes_sent() == sent && out.size() >= mark &&
                         !locks_.used_by_statement() && !code_->has_committed();
+    if (is_guest && unseen) out.TruncateTo(mark);
     if (Hooks<DdlHost>().TakeFailedInSteps()) return status;
     if (!unseen || !IsRetryable(status) || !BackOff(attempt, began)) return status;
     out.TruncateTo(mark);

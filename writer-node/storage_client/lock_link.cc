@@ -17,6 +17,11 @@ LockLink::LockLink(env::Loop& loop, Members* members, obs::Registry* metrics,
       members_(members),
       requests_(metrics->AddCounter("borealis_writer_lock_requests_total",
                                     "Requests for row and table locks sent to the leader")),
+      loans_(metrics->AddCounter(
+          "borealis_writer_lock_loans_total",
+          "Keys of its delegated ranges that this writer has lent to the leader")),
+      spans_(metrics->AddGauge("borealis_writer_lock_ranges",
+                               "Key ranges whose row locks are delegated to this writer")),
       client_(incarnation, [this] { ScheduleFlush(); }) {
   Tick();
 }
@@ -29,6 +34,8 @@ LockLink::~LockLink() {
 void LockLink::Tick() {
   timer_ = loop_.RunAfter(kLinkTick, [this] { Tick(); });
   client_.Tick(kLinkTick);
+  loans_.Add(client_.keys_lent() - std::exchange(loans_counted_, client_.keys_lent()));
+  spans_.Set(static_cast<double>(client_.span_count()));
   if (client_.connected() && client_.silence() > kLeaderSilenceMax) {
     if (loop_.clock().Monotonic() - members_->last_answer(member_) > kLeaderSilenceMax) {
       members_->Suspect(member_);

@@ -32,7 +32,10 @@ class LockLink {
   env::Loop& loop_;
   Members* const members_;
   obs::Counter& requests_;
+  obs::Counter& loans_;
+  obs::Gauge& spans_;
   uint64_t requests_counted_ = 0;
+  uint64_t loans_counted_ = 0;
   locks::Client client_;
   MemberId member_;  // that the client's epoch is with
   env::TimerId timer_ = env::TimerId::kNone;

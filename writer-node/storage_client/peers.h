@@ -27,6 +27,8 @@ enum class PeerTopic : uint8_t {
   kClients = 9,
   kLocks = 16,
   kConflicts = 17,
+  kThroughput = 18,
+  kHotKeys = 19,
 };
 
 // Owned by the storage client. Loop thread only.

@@ -20,6 +20,7 @@
 #include "common/env/clock.h"
 #include "common/wire/messages.h"
 #include "common/wire/request.h"
+#include "writer-node/storage_client/wait_times.h"
 
 namespace borealis::locks {
 class Client;
@@ -187,6 +188,11 @@ class Storage {
   // or be removed.
   virtual void AddObserver(StreamObserver* observer) = 0;
   virtual void RemoveObserver(StreamObserver* observer) = 0;
+
+  WaitTimes* wait_times() { return &wait_times_; }
+
+ private:
+  WaitTimes wait_times_;
 };
 
 }  // namespace borealis::storage_client

@@ -174,6 +174,7 @@ Result<Version> StorageClient::ReadIndex(Milliseconds timeout) {
   // The answer covers all that was certified before, so it is not below the stream's position of
   // now; until the caller has it, nothing above that is promised.
   const Pin pin(&pins_, local_version());
+  const WaitTimes::Scope wait(wait_times(), WaitCause::kRound);
   return strong_reads_.Read(timeout);
 }
 
@@ -238,6 +239,7 @@ StorageClient::FirstReader StorageClient::ChooseReader() {
 Result<Reply> StorageClient::ReadAnywhere(wire::FrameType type, const Bytes& payload,
                                           wire::FrameType expected) {
   const env::MonotonicTime deadline = loop_.clock().Monotonic() + options_.read_timeout;
+  const WaitTimes::Scope wait(wait_times(), WaitCause::kMemberRead);
   auto [to, first_patience] = ChooseReader();
   Status last = Unavailable("no member can be reached");
   int unreadable = 0;
@@ -445,6 +447,7 @@ Result<wire::Verdict> StorageClient::Commit(const TxnId& txn, const wire::Reques
   BOREALIS_CHECK(txn.incarnation == incarnation_ && open_.contains(txn.sequence));
   // A cancelled session still waits for the fate of what it sent: the wait is bounded.
   env::FiberCancelShield shield;
+  const WaitTimes::Scope wait(wait_times(), WaitCause::kCommit);
   open_[txn.sequence] = true;
   if (part.part == wire::Part::kChunk) {
     staged_.insert(part.large_sequence);

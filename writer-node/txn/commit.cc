@@ -1,6 +1,7 @@
 // From a transaction's accesses to its commit request, and from the verdict to its result.
 #include <algorithm>
 
+#include "writer-node/txn/commit_sharing.h"
 #include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
@@ -130,6 +131,21 @@ void Txn::CountWrites() const {
   }
 }
 
+void Txn::OnCommitted(const CommitResult& result) {
+  CountWrites();
+  manager_->local_tables().Apply(*buffer_, workspace());
+  if (options_.session == 0) return;
+  ++manager_->counts_.commits;
+  if (manager_->observer_ != nullptr) manager_->observer_->OnCommit(options_.session, result);
+}
+
+Status Txn::PassGates() {
+  if (sharing_ != nullptr) sharing_->GatherGuests();
+  const Status own = options_.gate != nullptr ? options_.gate->BeforeCommit(id()) : Status::Ok();
+  const Status guests = sharing_ != nullptr ? sharing_->AwaitGates() : Status::Ok();
+  return own.ok() ? guests : own;
+}
+
 Result<CommitResult> Txn::Commit() {
   BOREALIS_CHECK(active_);
   // What a statement left must not speak for the commit: an unknown outcome that is reported as a
@@ -140,7 +156,8 @@ Result<CommitResult> Txn::Commit() {
     Rollback();
     return CommitResult{};
   }
-  Status allowed = options_.gate != nullptr ? options_.gate->BeforeCommit(id()) : Status::Ok();
+  if (sharing_ != nullptr && sharing_->is_guest()) return CommitAsGuest();
+  Status allowed = PassGates();
   if (allowed.ok()) allowed = CheckLocksAtCommit();
   if (!allowed.ok()) {
     Rollback();
@@ -158,13 +175,8 @@ Result<CommitResult> Txn::Commit() {
   const Result<CommitResult> result =
       buffer_->bytes() > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
   if (options_.gate != nullptr) options_.gate->AfterCommit(result.status());
-  if (result.ok()) {
-    CountWrites();
-    manager_->local_tables().Apply(*buffer_, workspace());
-  }
-  if (result.ok() && options_.session != 0 && manager_->observer_ != nullptr) {
-    manager_->observer_->OnCommit(options_.session, *result);
-  }
+  if (sharing_ != nullptr) sharing_->Announce(result);
+  if (result.ok()) OnCommitted(*result);
   End(result.ok() ? result->version : Version());
   // Who won is for the DETAIL only and may have to be read: nobody waits for our locks meanwhile.
   if (conflict_ && conflict_->winner) {

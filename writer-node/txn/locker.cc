@@ -31,7 +31,8 @@ TableId NameLockId(ByteView name_key) {
 }
 
 Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
-                                      Version snapshot) {
+                                      Version snapshot, const std::function<Status()>& meanwhile) {
+  interrupted_ = false;
   const bool of_table = !wire::IsRowLock(items[0].kind);
   std::optional<locks::LockAnswer> answer;
   client_->Acquire(owner_, {std::move(items), policy, snapshot, options_->deadlock_timeout},
@@ -39,7 +40,10 @@ Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::L
                      answer = std::move(given);
                      if (wakeup_ != nullptr) wakeup_->Notify();
                    });
-  if (const Status status = answer ? Status::Ok() : Await(answer); !answer) {
+  Status status = answer ? Status::Ok() : meanwhile();
+  const bool withdraws = !status.ok();
+  if (!answer && !withdraws) status = Await(answer);
+  if (!answer || withdraws) {
     client_->Cancel(owner_);
     return status;
   }
@@ -67,7 +71,9 @@ Status Locker::Await(const std::optional<locks::LockAnswer>& answer) {
   Status status;
   while (!answer && status.ok()) {
     const env::Duration waited = loop.clock().Monotonic() - began;
-    if (waited >= timeout) {
+    if (interrupted_ && !cancelled_) {
+      status = Status(Code::kConflict, "the wait for a lock was interrupted");
+    } else if (waited >= timeout) {
       status = DeadlineExceeded("canceling statement due to lock timeout");
     } else if (std::min<env::Duration>(waited, client_->outage()) > options_->quorum_wait) {
       status = Unavailable("no leader of the storage members could be reached in time");
@@ -79,6 +85,11 @@ Status Locker::Await(const std::optional<locks::LockAnswer>& answer) {
   wakeup_ = nullptr;
   waited_ += loop.clock().Monotonic() - began;
   return status;
+}
+
+void Locker::Interrupt() {
+  interrupted_ = true;
+  if (wakeup_ != nullptr) wakeup_->Notify();
 }
 
 void Locker::Cancel() {
@@ -153,7 +164,7 @@ bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
   // Nobody else can lock a row then, and their later snapshots will cover this commit.
   if (HoldsTable(table, wire::LockKind::kExclusive)) return false;
   if (!protect && tables_[table].rows_cost >= kRowLocksMax) {
-    complete_ = false;
+    SetIncomplete(table);
     return false;
   }
   const bool is_greatest = queued_.empty() || key > queued_.rbegin()->first;
@@ -161,14 +172,21 @@ bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
   return (queued == queued_.end() || queued->second < kind) && !client_->Covers(owner_, key, kind);
 }
 
+void Locker::SetIncomplete(TableId table) {
+  complete_ = false;
+  client_->ShowBulkLocks(table);
+}
+
 bool Locker::HoldsRow(ByteView key, wire::LockKind kind) const {
   return client_->Covers(owner_, key, kind) ||
          HoldsTable(wire::LockedTable(key), wire::LockKind::kExclusive);
 }
 
-void Locker::Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot) {
+void Locker::Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot,
+                   bool joins_tables) {
   if (queue_.empty() || queue_.back().scope != scope || queue_.back().snapshot != snapshot ||
-      wire::LockedTable(queue_.back().items[0].key) != wire::LockedTable(item.key)) {
+      (!joins_tables &&
+       wire::LockedTable(queue_.back().items[0].key) != wire::LockedTable(item.key))) {
     queue_.push_back({{}, {}, scope, snapshot});
   }
   queued_.insert_or_assign(queued_.end(), item.key, item.kind);
@@ -186,12 +204,26 @@ std::vector<RowLockBatch> Locker::TakeQueue() {
 }
 
 void Locker::NoteRows(RowLockBatch batch) {
-  Table& table = tables_[wire::LockedTable(batch.items[0].key)];
-  if (table.rows_cost >= kRowLocksMax) return Widen(batch);
+  RowLockBatch beyond_bound;
+  TableId id;
+  Table* table = nullptr;
+  bool is_full = false;
   for (size_t i = 0; i < batch.items.size(); ++i) {
-    table.rows_cost += LockCost(batch.items[i].key);
-    taken_.push_back({std::move(batch.items[i]), batch.positions[i], batch.snapshot});
+    wire::LockItem& item = batch.items[i];
+    if (table == nullptr || id != wire::LockedTable(item.key)) {
+      id = wire::LockedTable(item.key);
+      table = &tables_[id];
+      is_full = table->rows_cost >= kRowLocksMax;
+    }
+    if (is_full) {
+      beyond_bound.items.push_back(std::move(item));
+      beyond_bound.positions.push_back(batch.positions[i]);
+    } else {
+      table->rows_cost += LockCost(item.key);
+      taken_.push_back({std::move(item), batch.positions[i], batch.snapshot});
+    }
   }
+  if (!beyond_bound.items.empty()) Widen(beyond_bound);
 }
 
 void Locker::NoteNewKey(ByteView key, Savepoint position) {

@@ -20,13 +20,15 @@
 
 namespace borealis::txn {
 
-// Row locks of one table that go to the leader together.
+// Row locks that are asked for together.
 struct RowLockBatch {
   std::vector<wire::LockItem> items;
   std::vector<Savepoint> positions;  // parallel to the items
   uint64_t scope = 0;                // the RestartScope that asked for them; 0 outside any
   Version snapshot;
 };
+
+ConflictInfo ConflictOn(const wire::LockItem& item);
 
 class Locker {
  public:
@@ -38,9 +40,14 @@ class Locker {
   Locker& operator=(const Locker&) = delete;
 
   // Blocks until the request is answered. Fails with kCancelled, with kDeadlineExceeded after
-  // lock_timeout, and with kUnavailable after quorum_wait without a leader.
+  // lock_timeout, and with kUnavailable after quorum_wait without a leader. Unless the answer comes
+  // at once, `meanwhile` runs first, and may block or fail.
   Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
-                                Version snapshot);
+                                Version snapshot, const std::function<Status()>& meanwhile);
+  // Releases what an Ask() may have been granted while its `meanwhile` failed.
+  void ReleaseUnnoted(const std::vector<wire::LockItem>& items) { client_->Release(owner_, items); }
+  // Makes the Ask() under way fail with kConflict, unless it has its answer.
+  void Interrupt();
   void Cancel();
   void BeginStatement(bool nested);
 
@@ -66,7 +73,10 @@ class Locker {
   bool HoldsRow(ByteView key, wire::LockKind kind) const;
   // Returns whether a leader is granting locks, and no table has passed the bound.
   bool CanProveReads() const { return complete_ && client_->welcomed(); }
-  void Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot);
+  // Without `joins_tables` each table gets a batch, so a changed row is reported before the next
+  // table is waited for.
+  void Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot,
+             bool joins_tables);
   bool queue_is_full() const;
   std::vector<RowLockBatch> TakeQueue();
   // Records a batch that was granted. Its rows are unchanged from its snapshot on.
@@ -94,7 +104,8 @@ class Locker {
 
   // Lets the leader release the locks as soon as the transaction with this sequence commits.
   void Committing(uint64_t sequence) { client_->Committing(owner_, sequence); }
-  void set_incomplete() { complete_ = false; }
+  // Says that it changes rows of the table without their locks.
+  void SetIncomplete(TableId table);
   void set_committed(Version version) { committed_ = version; }
   // Returns a version that covers what earlier holders of its locks have committed.
   Version version() const { return version_; }
@@ -148,6 +159,7 @@ class Locker {
   Version committed_;
   bool complete_ = true;  // every row that was accessed has a lock of its own
   bool cancelled_ = false;
+  bool interrupted_ = false;
   bool waits_locally_ = false;
   env::FiberEvent* wakeup_ = nullptr;  // while it waits
   env::Duration waited_{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/env/give_way.h"
+#include "writer-node/txn/commit_sharing.h"
 #include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
 #include "writer-node/txn/txn.h"
@@ -18,16 +19,6 @@ using wire::LockPolicy;
 bool IsRowKey(ByteView key) {
   return key.size() >= wire::kIndexPrefixBytes && key.size() <= wire::kKeyBytesMax &&
          key[0] == static_cast<char>(wire::Keyspace::kUser);
-}
-
-ConflictInfo ConflictOn(const wire::LockItem& item) {
-  ConflictInfo info;
-  info.prefix = wire::ParseKeyPrefix(item.key).value_or(
-      wire::KeyPrefix{wire::Keyspace::kUser, wire::LockedTable(item.key), IndexId()});
-  info.key = item.key;
-  info.lock = item.kind;
-  if (wire::IsRowLock(item.kind)) info.mine = static_cast<AccessKind>(item.kind);
-  return info;
 }
 
 bool HasRead(const ReadSet& reads, const Bytes& key) {
@@ -74,28 +65,14 @@ bool Txn::waits_for_lock() const {
   return locker_ != nullptr && (locker_->waiting() || locker_->waits_locally());
 }
 
+bool Txn::LocksAtLeader(TableId table) const {
+  const Bytes rows = wire::MakeKeyPrefix(wire::Keyspace::kUser, table, IndexId(1));
+  return nested_ == 0 && WaitsFor(rows) && !storage()->lock_client()->GrantsRowsOf(table);
+}
+
 Status Txn::StaleStatement() {
   conflict_.reset();
   return Fail(FailureKind::kStaleStatement, Code::kConflict, kConcurrentUpdate);
-}
-
-// Returns the answer unless it ends the statement.
-Result<locks::LockAnswer> Txn::Ask(std::vector<wire::LockItem> items, LockPolicy policy,
-                                   Version snapshot) {
-  const wire::LockItem first = items[0];
-  Result<locks::LockAnswer> answer = locker_->Ask(std::move(items), policy, snapshot);
-  if (answer.code() == Code::kCancelled) {
-    return Fail(FailureKind::kCancelled, Code::kCancelled, answer.status().message());
-  }
-  if (answer.code() == Code::kDeadlineExceeded) {
-    conflict_ = ConflictOn(first);
-    return Fail(FailureKind::kLockNotAvailable, Code::kResourceExhausted,
-                answer.status().message());
-  }
-  if (!answer.ok() || answer->outcome != LockOutcome::kDeadlock) return answer;
-  conflict_ = answer->items.empty() ? ConflictInfo() : ConflictOn(answer->items[0]);
-  conflict_->cycle = answer->cycle;
-  return Fail(FailureKind::kDeadlock, Code::kConflict, "deadlock detected");
 }
 
 // ---- tables
@@ -239,10 +216,11 @@ Result<bool> Txn::LockAcrossWriters(ByteView key, AccessKind mode, WaitPolicy po
                                     bool protect) {
   RETURN_IF_ERROR(LockTableOf(key, LockKind::kRowShare));
   const auto kind = static_cast<LockKind>(mode);
-  const bool needed = locker_->NeedsRow(key, kind, protect);
+  const bool needed = (sharing_ == nullptr || !sharing_->Covers(key, mode)) &&
+                      locker_->NeedsRow(key, kind, protect);
   if (needed && policy == WaitPolicy::kWait) {
     locker_->Queue({Bytes(key), kind}, buffer_->position(), InRestartScope() ? scopes_.newest : 0,
-                   has_snapshot() ? snapshot_ : Version());
+                   has_snapshot() ? snapshot_ : Version(), /*joins_tables=*/MayRunAgain());
   } else if (needed) {
     ASSIGN_OR_RETURN(const bool locked, TryLock({Bytes(key), kind}, policy));
     if (!locked) return false;
@@ -415,11 +393,11 @@ Status Txn::LockOptimisticRows() {
            {LockKind::kUpdate, LockKind::kNoKeyUpdate, LockKind::kShare, LockKind::kKeyShare}) {
         if (own.access().base_of(static_cast<AccessKind>(kind)) != KeyAccess::kNoBase &&
             locker_->NeedsRow(own.key(), kind, /*protect=*/false)) {
-          locker_->Queue({Bytes(own.key()), kind}, 0, 0, Version());
+          locker_->Queue({Bytes(own.key()), kind}, 0, 0, Version(), /*joins_tables=*/false);
         }
       }
     }
-    if (locker_->queue_is_full()) locker_->set_incomplete();
+    if (locker_->queue_is_full()) locker_->SetIncomplete(table);
     RETURN_IF_ERROR(AwaitLocks());
   }
   return Status::Ok();

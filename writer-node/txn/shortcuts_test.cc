@@ -33,6 +33,7 @@ class LockingStorage final : public fake_storage::FakeStorage, private locks::Lo
 
   locks::Client* lock_client() override { return &client_; }
   void NoteChange(const Bytes& key) { changed_[key] = version(); }
+  void ForgetChanges() { changed_.clear(); }
 
  private:
   void Exchange() {
@@ -43,6 +44,7 @@ class LockingStorage final : public fake_storage::FakeStorage, private locks::Lo
   }
 
   Version version() const override { return cluster_->version(); }
+  uint32_t level() const override { return wire::kLevelMax; }
   std::vector<Incarnation> LiveWriters() const override { return {incarnation()}; }
   bool HasCommitted(const TxnId&) const override { return false; }
   std::optional<Change> ChangedBy(const wire::LockItem& item, Version base) override {
@@ -85,8 +87,8 @@ struct LaggingWriter {
   }
 
   // Runs a statement as the executor does, and returns whether its shortcut has proven it.
-  bool Run(const std::function<void()>& statement) {
-    txn->BeginStatement({.shortcut = Shortcut::kLockedRows});
+  bool Run(const std::function<void()>& statement, bool confirms = false) {
+    txn->BeginStatement({.shortcut = Shortcut::kLockedRows, .confirms = confirms});
     RestartScope scope(txn.get(), /*auto_commit=*/false);
     for (;; txn->RestartStatement()) {
       scope.BeginTurn();
@@ -117,6 +119,30 @@ TEST(Shortcut, AGrantBringsAWriteUpToDateWithoutARound) {
     EXPECT_TRUE(w.txn->Commit().ok());
     EXPECT_EQ(w.storage.read_indexes(), 0U);
   });
+}
+
+TEST(Shortcut, RowsOfTwoTablesTakeOneRequest) {
+  fake_storage::RunInFiber([](env::Loop& loop) {
+    LaggingWriter w(loop);
+    const Bytes other = wire::MakeKeyPrefix(wire::Keyspace::kUser, TableId(10), IndexId(1)) + "z";
+    EXPECT_TRUE(w.Run([&] {
+      w.Append("z");
+      EXPECT_TRUE(w.txn->Lock(other, AccessKind::kKeyShare).ok());
+    }));
+    EXPECT_EQ(w.storage.lock_client()->requests_sent(), 1U);
+  });
+}
+
+TEST(Shortcut, ReturnedRowsNeedOneRoundAndDoNotRestOnTheGrant) {
+  for (const bool deposed : {false, true}) {
+    fake_storage::RunInFiber([deposed](env::Loop& loop) {
+      LaggingWriter w(loop);
+      if (deposed) w.storage.ForgetChanges();
+      EXPECT_TRUE(w.Run([&] { w.Append("x"); }, /*confirms=*/true));
+      EXPECT_EQ(w.Read("x"), "new+");
+      EXPECT_EQ(w.storage.read_indexes(), 1U);
+    });
+  }
 }
 
 TEST(Shortcut, ARowThatWasReadAndNotLockedIsNotProven) {

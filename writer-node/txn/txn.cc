@@ -4,6 +4,7 @@
 #include <array>
 
 #include "common/env/fiber.h"
+#include "writer-node/txn/commit_sharing.h"
 #include "writer-node/txn/in_slices.h"
 #include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
@@ -94,6 +95,8 @@ void Txn::BeginStatement(const StatementOptions& options) {
       options.shortcut != Shortcut::kNone && MayTakeShortcut() ? options.shortcut : Shortcut::kNone;
   unproven_.clear();
   read_own_rows_ = false;
+  confirms_ = options.confirms;
+  confirming_version_ = Version();
 }
 
 void Txn::EndStatementReads() {
@@ -174,6 +177,9 @@ void Txn::RestartStatement() {
   conflict_.reset();
   skipped_changed_ = false;
   unproven_.clear();
+  if (shortcut_ == Shortcut::kLockedRows && confirming_version_ > snapshot_) {
+    return MoveSnapshot(std::max(confirming_version_, LockVersion()));
+  }
   if (advances) return MoveSnapshot(std::max(LockVersion(), manager_->storage_->local_version()));
   start_local_ = false;
   shortcut_ = Shortcut::kNone;
@@ -602,6 +608,7 @@ void Txn::End(Version committed) {
   manager_->local_tables().OnEnd(this);
   std::erase(manager_->implicit_holders_, this);
   if (locker_ != nullptr) locker_->set_committed(committed);
+  sharing_.reset();
   locker_.reset();
   env::Loop* const loop = LoopOfFiber();
   const bool many = LockTable::HeldKeys(*owner_) > kSlice;

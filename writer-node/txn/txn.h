@@ -36,6 +36,7 @@
 #include "common/wire/request.h"
 #include "writer-node/buffer_pool/buffer_pool.h"
 #include "writer-node/storage_client/storage.h"
+#include "writer-node/txn/hot_rows.h"
 #include "writer-node/txn/lock_table.h"
 #include "writer-node/txn/read_set.h"
 #include "writer-node/txn/snapshot_state.h"
@@ -50,6 +51,7 @@ class Workspace;
 
 namespace borealis::txn {
 
+class CommitSharing;
 class LocalTables;
 class Locker;
 class WriteBuffer;
@@ -116,7 +118,7 @@ struct TxnOptions {
 // How a statement in read committed may do without a round for its snapshot (shortcuts.cc).
 enum class Shortcut {
   kNone,
-  kLockedRows,  // it returns no rows, and expects to lock every stored key that it reads
+  kLockedRows,  // it expects to lock every stored key that it reads
   kOwnRows,     // it makes all its reads before EndShortcut(), and expects to find its own writes
 };
 
@@ -131,6 +133,8 @@ struct StatementOptions {
   // BeginStatement() was called for this statement before, to plan it, and nothing but the catalog
   // was read since: a snapshot that was taken meanwhile is this statement's own (kStaleStatement).
   bool begun = false;
+  // With kLockedRows: the statement returns rows, so it takes a round beside its lock request.
+  bool confirms = false;
 };
 
 // Why a call failed, where a Code is not enough for the SQLSTATE.
@@ -183,6 +187,14 @@ class TxnObserver {
   virtual void OnCommit(uint64_t session, const CommitResult& result) = 0;
   // `kind` is kSerialization, kDeadlock or kLockNotAvailable.
   virtual void OnConflict(uint64_t session, FailureKind kind, const ConflictInfo& conflict) = 0;
+};
+
+// The transactions that a holder of the row may invite to its commit, oldest first.
+using SharingWaiters = std::multimap<Bytes, CommitSharing*>;
+
+struct CommitCounts {
+  uint64_t commits = 0;         // of the sessions' transactions that went to the log
+  uint64_t shared_commits = 0;  // of those, in the request of another one
 };
 
 class TxnManager;
@@ -316,6 +328,9 @@ class Txn {
   bool waits() const;
   // Returns whether it is waiting for the answer to a request for such a lock.
   bool waits_for_lock() const;
+  // Returns whether a row lock of the client's own statement in the table is sure to take a trip to
+  // the leader.
+  bool LocksAtLeader(TableId table) const;
   // Takes a table lock among all writers. `rows` is the table's primary index: with a mode that
   // keeps writers out, the commit fails if one got in all the same.
   Status LockTable(TableId table, wire::LockKind mode, WaitPolicy policy = WaitPolicy::kWait,
@@ -393,6 +408,11 @@ class Txn {
   uint64_t system_writes() const { return system_writes_; }
 
   // ---- end
+  // Says whether the transaction is one small update of one row, which may share a commit with
+  // others (commit_sharing.h). Requires that it is no guest.
+  void ShareCommit(bool shares);
+  // Returns null unless it may.
+  CommitSharing* sharing() { return sharing_.get(); }
   // Sends one request, or none when there is nothing to certify. After any return the transaction
   // is over and its locks are released. kConflict (conflict() is set), kUnavailable,
   // kOutcomeUnknown, kFenced, kResourceExhausted (too large), kInternal (aborted by Resolve counts
@@ -427,6 +447,7 @@ class Txn {
 
  private:
   friend class BulkInserter;
+  friend class CommitSharing;
   friend class FollowScope;
   friend class NestedStatement;
   friend class RestartScope;
@@ -455,6 +476,8 @@ class Txn {
   // shortcuts.cc
   bool MayTakeShortcut() const;
   Version ShortcutVersion() const;
+  Status TakeConfirmingRound();
+  Result<bool> ConfirmReads();
   Status EnsureSnapshotToLock(std::span<const Bytes> keys, AccessKind proof);
   Result<std::vector<bool>> ExistToLock(const std::vector<Bytes>& keys);
   // nested_statement.cc
@@ -473,11 +496,12 @@ class Txn {
   // `builder` made the request, or the part, that has the access which the verdict names.
   Result<CommitResult> Judge(const wire::Verdict& verdict, const wire::RequestBuilder& builder);
   Result<CommitResult> CommitWhole();
+  Result<CommitResult> CommitAsGuest();
+  Status PassGates();
+  void OnCommitted(const CommitResult& result);
   // locking.cc
   Locker* locker();
   bool WaitsFor(ByteView key) const;
-  Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
-                                Version snapshot);
   Status LockTableOf(ByteView key, wire::LockKind mode);
   bool MayRunAgain() const;
   Version LockVersion() const;
@@ -493,6 +517,9 @@ class Txn {
   Status LockOptimisticRows();
   Status CheckLocksAtCommit();
   void AddTableLocks(wire::RequestBuilder* builder) const;
+  // lock_waits.cc
+  Result<locks::LockAnswer> Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
+                                Version snapshot);
   // implicit_locks.cc
   bool HoldsImplicitly(ByteView key, AccessKind mode) const;
   void MakeLockImplicit(ByteView key, AccessKind mode);
@@ -542,11 +569,14 @@ class Txn {
   // The stored keys that a shortcut has read, each with the lock that proves the read current.
   std::vector<std::pair<Bytes, AccessKind>> unproven_;
   bool read_own_rows_ = false;
-  Bytes row_id_index_;  // of NoteRowIds
+  bool confirms_ = false;
+  Version confirming_version_;  // of the statement's round; none before it
+  Bytes row_id_index_;          // of NoteRowIds
 
   std::unique_ptr<LockTable::Owner> owner_ = std::make_unique<LockTable::Owner>();
   const std::unique_ptr<WriteBuffer> buffer_;
   std::unique_ptr<Locker> locker_;  // null without Storage::lock_client(), and after the end
+  std::unique_ptr<CommitSharing> sharing_;
   // What the open RestartScopes share.
   struct Scopes {
     uint64_t newest = 0;
@@ -639,12 +669,15 @@ class TxnManager : public storage_client::StreamObserver {
   size_t active() const { return active_.size(); }
   // Returns what this writer has committed to user tables since the last call.
   WriteCounts TakeWriteCounts() { return std::exchange(write_counts_, {}); }
+  const CommitCounts& counts() const { return counts_; }
+  HotRows& hot_rows() { return hot_rows_; }
 
   void OnApplied(const wire::StreamRequest&) override {}
   void OnAdvanced(Version up_to) override;
   void OnGap(Version new_base) override { OnAdvanced(new_base); }
 
  private:
+  friend class CommitSharing;
   friend class Txn;
   // Locks of a transaction that committed at `version`, above the stream.
   struct Lingering {
@@ -675,6 +708,9 @@ class TxnManager : public storage_client::StreamObserver {
   std::map<Txn*, Active> active_;
   std::unordered_map<Incarnation, std::string> writer_names_;
   WriteCounts write_counts_;
+  CommitCounts counts_;
+  HotRows hot_rows_;
+  SharingWaiters sharing_waiters_;
   uint64_t feed_pages_ = 0;  // the last number that named a transaction's pages
 };
 

@@ -104,7 +104,7 @@ spec:
                           type: string
                           enum: [Writer, Storage, Leader]
                         zone: {type: string, minLength: 1, maxLength: 63}
-                        count: {type: integer, default: 1, minimum: 1, maximum: 9}
+                        count: {type: integer, default: 1, minimum: 1, maximum: 32}
                     durationSeconds: {type: integer, minimum: 1, maximum: 600, description: 'How long the fault lasts. Default 10 for FailDisk and FullDisk. For DrainNode, how long evictions are tried; default 60.'}
                     delayMs: {type: integer, minimum: 1, maximum: 60000, description: 'The delay of a slow link in each direction, or of each sync of a slow disk. Default 100.'}
               passCriteria:

@@ -63,7 +63,7 @@ spec:
                 type: object
                 default: {}
                 properties:
-                  replicas: {type: integer, default: 3, minimum: 1, maximum: 9, description: 'Writers, all active. `kubectl scale` changes it.'}
+                  replicas: {type: integer, default: 3, minimum: 1, maximum: 32, description: 'Writers, all active. `kubectl scale` changes it.'}
                   drainSeconds: {type: integer, default: 60, minimum: 0, maximum: 3600, description: How long running transactions of a writer that goes may take to finish.}
                   resources:
                     type: object
@@ -94,8 +94,8 @@ spec:
                     - {rule: self.min <= self.max, message: autoscaling.min is above autoscaling.max; lower the one or raise the other}
                     - {rule: has(self.cpuPercent) || has(self.connectionsPercent) || has(self.commitLatencyP99Ms), message: 'autoscaling needs a target, such as cpuPercent 60'}
                     properties:
-                      min: {type: integer, minimum: 1, maximum: 9}
-                      max: {type: integer, minimum: 1, maximum: 9}
+                      min: {type: integer, minimum: 1, maximum: 32}
+                      max: {type: integer, minimum: 1, maximum: 32}
                       cpuPercent: {type: integer, minimum: 1, maximum: 1000, description: 'Average CPU use, of the pod''s CPU request or else of one core.'}
                       connectionsPercent: {type: integer, minimum: 1, maximum: 100, description: 'Average sessions, of max_connections.'}
                       commitLatencyP99Ms: {type: integer, minimum: 1, maximum: 60000, description: 'While most writers commit more slowly, one is added at a time.'}

@@ -24,7 +24,7 @@ struct MovedSetting {
 bool MovesWithSession(const SettingDefinition& definition) {
   using enum SettingId;
   const SettingId id = definition.id;
-  if (definition.context == SettingContext::kInternal) return id == kIsSuperuser;
+  if (definition.context == SettingContext::kInternal) return id == kIsSuperuser || id == kAffinity;
   return id != kTransactionIsolation && id != kTransactionReadOnly && id != kTransactionDeferrable;
 }
 

@@ -269,4 +269,4 @@ export interface ScriptResult {
 }
 
 export type TopRow = Record<string, string | number | null>;
-export type Top = Record<"statements" | "waits" | "conflicts", TopRow[]>;
+export type Top = Record<"statements" | "waits" | "conflicts" | "writers" | "keys", TopRow[]>;

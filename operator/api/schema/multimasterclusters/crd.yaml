@@ -66,7 +66,7 @@ spec:
                       type: integer
                       default: 3
                       minimum: 1
-                      maximum: 9
+                      maximum: 32
                       description: Writers, all active. `kubectl scale` changes it.
                     drainSeconds:
                       type: integer

@@ -13,8 +13,8 @@ properties:
               - rule: has(self.cpuPercent) || has(self.connectionsPercent) || has(self.commitLatencyP99Ms)
                 message: autoscaling needs a target, such as cpuPercent 60
             properties:
-              min: {type: integer, minimum: 1, maximum: 9}
-              max: {type: integer, minimum: 1, maximum: 9}
+              min: {type: integer, minimum: 1, maximum: 32}
+              max: {type: integer, minimum: 1, maximum: 32}
               cpuPercent: {type: integer, minimum: 1, maximum: 1000, description: "Average CPU use, of the pod's CPU request or else of one core."}
               connectionsPercent: {type: integer, minimum: 1, maximum: 100, description: "Average sessions, of max_connections."}
               commitLatencyP99Ms: {type: integer, minimum: 1, maximum: 60000, description: "While most writers commit more slowly, one is added at a time."}

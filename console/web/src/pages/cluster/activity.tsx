@@ -1,6 +1,6 @@
 import { Progress } from "@mantine/core";
 import { useQuery } from "@tanstack/react-query";
-import { Flame, ListOrdered, LockOpen } from "lucide-react";
+import { Flame, Gauge, KeyRound, ListOrdered, LockOpen } from "lucide-react";
 import { call, hasStatus } from "../../api/client";
 import type { SqlConnection } from "../../api/sql";
 import type { Cluster, Top, TopRow } from "../../api/types";
@@ -41,7 +41,7 @@ export function ActivityTab(props: { cluster: Cluster; connection: SqlConnection
   const top = useQuery({
     queryKey: ["top", session?.id],
     queryFn: () =>
-      call<Top>("GET", "sql/top", { session: session?.id ?? "" }).catch((error) => {
+      call<Top>("GET", "sql/top", { session: session?.id ?? "", views: "all" }).catch((error) => {
         if (hasStatus(error, 404)) end("The session has ended. Log in again.");
         throw error;
       }),
@@ -56,15 +56,61 @@ export function ActivityTab(props: { cluster: Cluster; connection: SqlConnection
     <>
       <SessionBar connection={props.connection} />
       <Loaded query={top}>
-        {({ statements, waits, conflicts }) => (
+        {({ statements, waits, conflicts, writers, keys }) => (
           <>
+            <Limits rows={writers} />
             <Statements rows={statements} />
             <Waits rows={waits} />
             <HotRows rows={conflicts} />
+            <HotKeys rows={keys} />
           </>
         )}
       </Loaded>
     </>
+  );
+}
+
+function Limits({ rows }: { rows: TopRow[] }) {
+  return (
+    <Panel title="What limits throughput" hint="On each writer, in the last ten seconds">
+      <Grid
+        label="What limits throughput"
+        rows={rows}
+        empty={<Empty icon={Gauge} title="No writer reports its load" />}
+        columns={[
+          text("Writer", "writer"),
+          text("Limited by", "limitedBy"),
+          figure("Commits/s", "commits"),
+          figure("Shared/s", "shared"),
+          figure("Lock requests/s", "lockRequests"),
+          figure("CPU", "cpuPercent", (percent) => `${percent}%`),
+          figure("Waiting sessions", "waiting", String),
+        ]}
+      />
+    </Panel>
+  );
+}
+
+function HotKeys({ rows }: { rows: TopRow[] }) {
+  const hint = "Rows that were waited for, and what each writer locks without asking the leader";
+  return (
+    <Panel title="Busiest keys and ranges" hint={hint}>
+      <Grid
+        label="Busiest keys and ranges"
+        rows={rows}
+        empty={<Empty icon={KeyRound} title="None in the last ten seconds" />}
+        columns={[
+          text("Database", "database"),
+          text("Table", "table", "code"),
+          text("Kind", "kind"),
+          text("Key", "key", "code"),
+          text("Writers", "writers"),
+          figure("Locks", "locks"),
+          figure("Lent", "loans"),
+          figure("Waited", "waitedMs", duration, 1e-3),
+        ]}
+      />
+    </Panel>
   );
 }
 
