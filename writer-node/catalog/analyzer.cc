@@ -20,6 +20,11 @@ constexpr uint32_t kPageRows = 1024;
 
 constexpr std::chrono::seconds kAutoInterval{20};
 constexpr std::chrono::milliseconds kAutoPause{2};  // between pages
+// While the writer commits, a pause is so many times as long as the work before it. After
+// kAutoPatience it is not, so that a large table is done before its snapshot expires.
+constexpr int kAutoPauseFactor = 30;
+constexpr std::chrono::seconds kAutoPauseMax{2};
+constexpr std::chrono::minutes kAutoPatience{2};
 constexpr double kAutoRowsMin = 200;
 constexpr double kAutoShare = 0.1;
 
@@ -244,6 +249,24 @@ Result<Bytes> SummarizeIndexes(txn::Txn* txn, const TableDescriptor& table, cons
   return records;
 }
 
+// Returns the pause between the steps of a background analysis.
+std::function<Status()> PacedBy(const txn::TxnManager& manager) {
+  const env::Clock& clock = env::CurrentFiberLoop().clock();
+  const env::MonotonicTime began = clock.Monotonic();
+  return [&manager, &clock, began, resumed = began, commits = manager.counts().commits]() mutable {
+    const env::MonotonicTime now = clock.Monotonic();
+    const bool busy = std::exchange(commits, manager.counts().commits) != manager.counts().commits;
+    env::Duration pause = kAutoPause;
+    if (busy && now - began < kAutoPatience) {
+      pause =
+          std::clamp<env::Duration>((now - resumed) * kAutoPauseFactor, kAutoPause, kAutoPauseMax);
+    }
+    Status slept = env::FiberSleep(pause);
+    resumed = clock.Monotonic();
+    return slept;
+  };
+}
+
 }  // namespace
 
 Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
@@ -307,7 +330,7 @@ Status AutoAnalyzer::Analyze(Oid database, TableId table_id) {
   ASSIGN_OR_RETURN(const SnapshotPtr snapshot, catalog_->ForTxn(txn.get()));
   const TablePtr table = snapshot->ForDatabase(database)->FindTable(table_id);
   if (table == nullptr) return Status::Ok();
-  RETURN_IF_ERROR(AnalyzeTable(txn.get(), *table, [] { return env::FiberSleep(kAutoPause); }));
+  RETURN_IF_ERROR(AnalyzeTable(txn.get(), *table, PacedBy(*catalog_->manager())));
   return txn->Commit().status();
 }
 
