@@ -5,6 +5,7 @@
 
 #include "common/base/checksum.h"
 #include "common/env/thread.h"
+#include "common/wire/holdings.h"
 
 namespace borealis::backup {
 namespace {
@@ -26,6 +27,7 @@ Result<RemoteSnapshot> OpenSnapshot(const std::shared_ptr<MemberLink>& member, L
         member->Call(FrameType::kSnapshotOpen, wire::EncodeSnapshotOpen(least));
     if (reply.ok()) {
       ASSIGN_OR_RETURN(wire::SnapshotManifest manifest, wire::DecodeSnapshotManifest(*reply));
+      if (!manifest.has_rows()) return Unavailable("the member has become log-only");
       return RemoteSnapshot{member, std::move(manifest)};
     }
     const bool being_made = reply.code() == Code::kUnavailable && !member->closed();
@@ -96,6 +98,18 @@ Result<std::vector<Source::Member>> Source::Members(MemberId preferred) {
   return members;
 }
 
+Result<std::vector<Source::Member>> Source::MembersWithRows(MemberId preferred) {
+  ASSIGN_OR_RETURN(std::vector<Member> members, Members(preferred));
+  std::erase_if(members, [](const Member& member) {
+    const Result<Bytes> reply = member.link->Call(FrameType::kHoldings, {});
+    if (!reply.ok()) return false;  // release 0.2 does not know the request
+    const Result<wire::Holdings> holdings = wire::DecodeHoldings(*reply);
+    return holdings.ok() && !holdings->has_rows;
+  });
+  if (members.empty()) return Unavailable("only log-only members can be reached");
+  return members;
+}
+
 Result<Bytes> Source::CallLeader(FrameType type, const Bytes& payload) {
   const env::MonotonicTime deadline = env::SystemClock().Monotonic() + kLeaderWait;
   std::unique_lock lock(mu_);
@@ -155,7 +169,7 @@ Status WithSnapshot(Source* source, MemberId preferred,
   std::set<MemberId> failed;
   Status status;
   for (int attempt = 0; attempt < kSnapshotAttempts; ++attempt) {
-    ASSIGN_OR_RETURN(const std::vector<Source::Member> members, source->Members(preferred));
+    ASSIGN_OR_RETURN(const std::vector<Source::Member> members, source->MembersWithRows(preferred));
     const auto untried = std::ranges::find_if(
         members, [&](const Source::Member& member) { return !failed.contains(member.link->id()); });
     const std::shared_ptr<MemberLink>& member =

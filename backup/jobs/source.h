@@ -27,6 +27,8 @@ class Source {
   // Returns the members that answer, the best to read from first: followers that are up to date
   // (`preferred` before others), then the leader, then the rest. kUnavailable if none answers.
   Result<std::vector<Member>> Members(MemberId preferred = {});
+  // Does the same, but leaves out log-only members.
+  Result<std::vector<Member>> MembersWithRows(MemberId preferred = {});
 
   // These two ask the leader, and wait some seconds for an election.
   Result<wire::HistoryReply> Newest();

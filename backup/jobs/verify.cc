@@ -47,7 +47,7 @@ class RowDigest {
 Result<Bytes> ScanLive(Source* source, const Bytes& request, std::shared_ptr<MemberLink>* member) {
   for (int attempt = 1;; ++attempt) {
     if (*member == nullptr) {
-      ASSIGN_OR_RETURN(const std::vector<Source::Member> members, source->Members());
+      ASSIGN_OR_RETURN(const std::vector<Source::Member> members, source->MembersWithRows());
       *member = members.front().link;
     }
     Result<Bytes> reply = (*member)->Call(wire::FrameType::kScan, request);

@@ -47,6 +47,9 @@ enum class Mutant : uint8_t {
   kLoanEndsWhileHeld,
   kLoanLeavesNoTrace,
   kSpanIncludesLockedKeys,
+  kRowsDroppedUnasked,
+  kLogTrimmedPastStores,
+  kStateTakenForRows,
 };
 
 #ifdef BOREALIS_MUTANTS

@@ -55,6 +55,7 @@ enum class FrameType : uint8_t {
   kSnapshotRead = 35,
   kSnapshotData = 36,
   kHealth = 38,  // member to member, one way: health.h
+  kHoldings = 39,  // holdings.h
   // From writer to writer, through a member: peers.h.
   kPeerAttach = 50,
   kPeerCall = 51,

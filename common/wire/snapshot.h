@@ -29,6 +29,8 @@ struct SnapshotManifest {
   LogIndex config_index;  // the membership in force there: its entry, and that entry's payload
   Bytes config;
   std::vector<SnapshotFile> files;
+  // Returns false for a snapshot of a log-only member, whose only file is "state".
+  bool has_rows() const { return files.size() > 1; }
   friend bool operator==(const SnapshotManifest&, const SnapshotManifest&) = default;
 };
 // Payload of kSnapshotManifest, and the file "manifest".

@@ -219,6 +219,11 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                           "A new member with a new id: waits until the leader adds it to the group "
                           "(borealis-ctl members). Counts at the first start only."),
                     false);
+  auto log_only =
+      registry.Bool(Named("log-only",
+                          "Votes and keeps the log, but drops its rows once three other voters "
+                          "have them. Without the flag, a log-only member fetches the rows again."),
+                    false);
   auto hold_level = registry.Bool(
       Named("hold-level",
             "Keeps an upgrade reversible: the level of an existing cluster rises only by "
@@ -294,6 +299,7 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
   AddPeers(peer_flags, &options);
   AddPeers(SplitList(*peers), &options);
   options.join = *join;
+  options.log_only = *log_only;
   options.level_base = wire::kLevelMax;
   options.hold_level = *hold_level;
   options.leader_zones = SplitList(*leader_zones);

@@ -88,6 +88,7 @@ class Retirement {
   Retirement(env::Loop& loop, replica::Replica& replica, const obs::Logger& logger, StopFlag& stop)
       : loop_(loop), replica_(replica), logger_(logger), stop_(stop) {}
 
+  bool begun() const { return begun_; }
   void Begin() {
     if (std::exchange(begun_, true)) return stop_.Set();  // a second signal does not wait
     const Status status = replica_.TransferLeadership(MemberId());
@@ -232,6 +233,8 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   RETURN_IF_ERROR(AdoptOtherClustersData(flags, environment));
   replica::Environment tracked = environment;
   tracked.open_store = columns::TrackStores(environment.open_store, &column_cache);
+  std::function<void()> reopen;
+  tracked.on_reopen = [&reopen] { reopen(); };
   auto opened = replica::Replica::Open(flags.replica, tracked);
   if (opened.code() == Code::kCorruption) {
     logger.Error("this member's data is damaged", {{"why", opened.status()}});
@@ -277,8 +280,15 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   service::RegisterAdmin(admin, loop, *replica, administration);
   StopFlag stop;
   Retirement retirement(loop, *replica, logger, stop);
-  auto signals =
-      std::make_unique<env::ShutdownSignals>(loop, [&retirement](int) { retirement.Begin(); });
+  reopen = [&] {
+    if (retirement.begun()) return;
+    *again = true;
+    retirement.Begin();
+  };
+  auto signals = std::make_unique<env::ShutdownSignals>(loop, [&](int) {
+    *again = false;
+    retirement.Begin();
+  });
   const Version version = replica->certified_version();  // as long as this thread may ask
   // Its calls wait for the loop: so whoever is served by this member finds its administration, too.
   const Status status = TryAgain(admin.Start(flags.admin_listen));
@@ -307,6 +317,10 @@ Status Run(const Flags& flags, obs::LogSink& sink, bool* again) {
   scrubber.Stop();
   column_builder.Stop();
   loop.Stop();
+  if (*again) {  // the loop handles no signal any more, and one that is missed would not end it
+    signals.reset();
+    env::ExitOnShutdownSignals();
+  }
   const Status stopped = replica->Stop();
   readers.Stop();
   fragments.Stop();
@@ -328,7 +342,7 @@ int main(int argc, char** argv) {
   sink.SetLevel(*obs::ParseLevel(flags.log_level));
   storage_main::PlantBug(obs::Logger(&sink, "storage"));
   Status status;
-  for (bool again = true; again;) {
+  for (bool again = true; again && status.ok();) {
     again = false;
     status = storage_main::Run(flags, sink, &again);
   }

@@ -26,6 +26,16 @@ class ReplaceableStore final : public Store {
     return Status::Ok();
   }
 
+  // Puts a store that is made from the present one in its place, between two batches. Closing the
+  // old one holds up nobody else. After an error nothing has changed.
+  Status Convert(const std::function<Result<std::unique_ptr<Store>>(const Store&)>& make) {
+    std::unique_ptr<Store> other;
+    const std::unique_lock lock(mu_);
+    ASSIGN_OR_RETURN(other, make(*store_));
+    store_.swap(other);
+    return Status::Ok();
+  }
+
   Status Apply(const ApplyBatch& batch) override {
     return With([&](Store& s) { return s.Apply(batch); });
   }

@@ -23,9 +23,8 @@ void LeaderZones::OnFollows() {
 
 size_t LeaderZones::RankOf(MemberId member, const std::map<MemberId, std::string>& zone_of) const {
   const auto zone = zone_of.find(member);
-  if (zone == zone_of.end()) return zones_.size();
-  return static_cast<size_t>(std::find(zones_.begin(), zones_.end(), zone->second) -
-                             zones_.begin());
+  const auto place = zone == zone_of.end() ? zones_.end() : std::ranges::find(zones_, zone->second);
+  return 2 * static_cast<size_t>(place - zones_.begin()) + (preferred_.contains(member) ? 0 : 1);
 }
 
 std::vector<MemberId> LeaderZones::FitMembers(
@@ -51,7 +50,7 @@ MemberId LeaderZones::Successor(MemberId self, const std::map<MemberId, std::str
                                 const std::vector<MemberId>& voters,
                                 const std::vector<MemberId>& ready, const Health& health,
                                 env::MonotonicTime now) {
-  if (zones_.empty()) return MemberId();
+  if (zones_.empty() && preferred_.empty()) return MemberId();
   if (!std::exchange(leads_, true)) {
     const bool back = gave_away_ && now - *gave_away_ < std::max(kSoon, 3 * wait_);
     wait_ = back ? std::min(2 * wait_, kWaitMax) : kWaitMin;

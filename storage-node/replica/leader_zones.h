@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,8 @@ class LeaderZones {
   MemberId Successor(MemberId self, const std::map<MemberId, std::string>& zone_of,
                      const std::vector<MemberId>& voters, const std::vector<MemberId>& ready,
                      const Health& health, env::MonotonicTime now);
+  // Ranks these members before the others of equally good zones.
+  void Prefer(std::set<MemberId> members) { preferred_ = std::move(members); }
   // It does not lead.
   void OnFollows();
 
@@ -45,6 +48,7 @@ class LeaderZones {
                                    const std::map<MemberId, std::string>& zone_of) const;
 
   const std::vector<std::string> zones_;
+  std::set<MemberId> preferred_;
   bool leads_ = false;
   // What commits take is measured over a window: single values say little on a busy machine.
   std::optional<env::MonotonicTime> window_;

@@ -28,6 +28,11 @@ class PeerBook {
   void SetConfig(const raft::Config& config, env::MonotonicTime now);
   // What `from` said on its connection.
   void OnGroup(MemberId from, const wire::Group& group, env::MonotonicTime now);
+  // Keeps the address of a member that is known only by its greeting. A new member gets no Raft
+  // message from the follower that it fetches the rows from.
+  void OnHeard(MemberId from, env::MonotonicTime now) {
+    if (const auto told = told_.find(from); told != told_.end()) told->second.at = now;
+  }
 
   // Whom to keep links to: all of the configuration, those that left it lately (they are told so),
   // and those that said where they are and were heard of lately.

@@ -14,6 +14,7 @@
 // above.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <map>
@@ -47,6 +48,7 @@
 #include "storage-node/replica/peer_book.h"
 #include "storage-node/replica/peer_links.h"
 #include "storage-node/replica/proposals.h"
+#include "storage-node/replica/row_holders.h"
 #include "storage-node/replica/saved_state.h"
 #include "storage-node/replica/snapshot_fetch.h"
 #include "storage-node/replica/snapshot_source.h"
@@ -65,6 +67,8 @@ struct Options {
   // A new log begins without a group, whatever `members` says: the leader that adds this member as
   // a learner tells it.
   bool join = false;
+  // Drops its rows once that is safe. Without this, a member that has none fetches them.
+  bool log_only = false;
   std::string data_dir;  // holds log/ and store/
   env::Duration tick = std::chrono::milliseconds(50);
   int election_ticks = 8;  // timeouts are drawn from [n, 2n) ticks
@@ -118,6 +122,8 @@ struct Environment {
   // The member must end at once: its disk failed, or it met what it must not skip. Any thread; does
   // not return in a program. Nothing is acknowledged after it.
   std::function<void(const Status&)> on_fatal;
+  // The replica is to be stopped and opened again, which installs fetched rows. On the loop.
+  std::function<void()> on_reopen = [] {};
   // Null in a program: log and store are written on threads of their own. In a simulation: take a
   // task (one at a time each) and run it later in one of the loop's, as if a thread had done it.
   std::function<void(env::Task)> post_log;
@@ -167,6 +173,11 @@ class Replica {
   }
   // A frame kHealth of another member: replica_health.cc.
   void OnHealthFrame(MemberId from, ByteView payload);
+  // Takes a kHoldings frame of another member.
+  void OnHoldingsFrame(MemberId from, ByteView payload);
+  wire::Holdings holdings() const;
+  // Returns false while this member is log-only. Any thread.
+  bool has_rows() const { return has_rows_; }
   // Another member has connected to this one, from that address.
   void OnPeerDialled(MemberId peer, const std::string& from) {
     if (links_ != nullptr) links_->OnPeerDialled(peer, from);
@@ -191,7 +202,7 @@ class Replica {
   // The payload of a kGroup frame for writers: as of what is committed. Empty while no group is
   // known.
   Bytes group() const;
-  // Called when that has changed. On the loop's thread.
+  // Called when that or has_rows() has changed. On the loop's thread.
   void SetGroupSink(std::function<void()> sink) { group_sink_ = std::move(sink); }
 
   // Begins a change of the membership, as Raft::ProposeConfigChange; the entry that it begins with.
@@ -369,6 +380,16 @@ class Replica {
   Status Switch(const wire::SnapshotManifest& manifest);
   mvcc::Options StoreOptions() const;
   void ProposeLimits();
+  // replica_rows.cc
+  Result<std::unique_ptr<mvcc::Store>> OpenStoreOfKind();
+  Status LoadRowlessMachine();
+  void TickRows();
+  void DropRows();
+  LogIndex UnstoredFrom(size_t copies) const;
+  LogIndex LogRequiredFrom() const;
+  void ChooseSnapshot();
+  void CommitRefill(const wire::SnapshotManifest& manifest);
+  bool HandOverToLongerLog(const raft::RaftStatus& status, const std::vector<MemberId>& ready);
   // replica_history.cc
   wire::LogTime Stamp() const;
   void StampIdleLog();
@@ -415,10 +436,18 @@ class Replica {
   Health health_;
   LeaderZones leader_zones_;
   Levels levels_;
+  RowHolders holders_{options_.id};
+  std::atomic<bool> has_rows_{true};  // other threads read it
+  bool dropping_rows_ = false;
+  bool reopen_asked_ = false;
+  const env::MonotonicTime opened_at_ = env_.clock->Monotonic();
+  env::MonotonicTime followed_at_ = opened_at_;    // when it last needed no snapshot
+  std::optional<env::MonotonicTime> refilled_at_;  // see CommitRefill()
   LogClock log_clock_{options_.id};
   bool stamp_proposed_ = false;
   int log_reads_ = 0;  // of ReadLog, under way
   std::function<void(env::Task)> post_io_;
+  std::function<void(env::Task)> post_background_;
   int level_entries_ = 0;    // proposed and not yet decided
   int allocations_ = 0;      // of incarnations; likewise
   uint64_t syncs_seen_ = 0;  // by TickHealth, and what they took

@@ -21,6 +21,7 @@ void Replica::TickHealth() {
                   env::Duration(took - std::exchange(sync_us_seen_, took)),
                   began == 0 ? env::Duration(0) : now.time_since_epoch() - env::Duration(began));
 
+  TickRows();
   const raft::RaftStatus status = raft_->status();
   const std::vector<MemberId>& voters = status.config.config.voters;
   election_ticks_ = std::max(options_.election_ticks,
@@ -45,6 +46,7 @@ void Replica::TickHealth() {
   for (const raft::PeerStatus& peer : status.peers) {
     if (peer.voter && peer.current && InContact(peer.id)) ready.push_back(peer.id);
   }
+  if (HandOverToLongerLog(status, ready)) return;
   const bool busy = proposals_.outstanding_bytes() > kBusyBytes;
   if (const MemberId next = health_.Successor(voters, ready, busy, now)) {
     env_.logger.Warning(
@@ -58,7 +60,9 @@ void Replica::TickHealth() {
   for (const raft::MemberInfo& info : status.config.config.info) zone_of[info.id] = info.zone;
   const MemberId home = leader_zones_.Successor(options_.id, zone_of, voters, ready, health_, now);
   if (!home) return;
-  env_.logger.Info("leadership goes to a better zone", {{"to", home}, {"zone", zone_of[home]}});
+  env_.logger.Info(holders_.Rowless().contains(home) ? "leadership goes to a log-only member"
+                                                     : "leadership goes to a better zone",
+                   {{"to", home}, {"zone", zone_of[home]}});
   (void)TransferLeadership(home);
 }
 

@@ -44,7 +44,8 @@ Version Replica::HorizonLimit() const {
 }
 
 LogIndex Replica::LogNeededFrom() const {
-  LogIndex needed = source_->needed_from();
+  LogIndex needed =
+      std::min({source_->needed_from(), fetch_->needed_from(), UnstoredFrom(RowHolders::kCopies)});
   // A hold that the log no longer reaches has a gap behind it already, and keeps nothing.
   const auto held = machine_->holds().Least(wire::Hold::Kind::kLog, log_->FirstIndex().value());
   if (held && log_->DiskBytes() <= options_.archive_log_bytes_max) {

@@ -59,6 +59,7 @@ void Replica::OnConfig(const raft::ConfigState& state) {
                                            {"outgoing", state.config.outgoing.size()},
                                            {"learners", state.config.learners.size()},
                                            {"this_one_is_in", in_group_}});
+  holders_.SetConfig(state.config);
   log_clock_.SetVoters(state.config.voters);
   CountLagOf(members);
   FollowGroup();
@@ -133,6 +134,7 @@ Result<LogIndex> Replica::ChangeMembers(const raft::ConfigChange& change) {
                          std::to_string(machine_->level()));
     }
   }
+  if (is_leader()) RETURN_IF_ERROR(holders_.CheckChange(change));
   const auto proposal = raft_->ProposeConfigChange(change);
   SchedulePump();
   if (!proposal.ok()) return proposal.status();

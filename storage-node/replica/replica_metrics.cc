@@ -39,6 +39,8 @@ void Replica::RegisterMetrics() {
   const auto callback = [&](const char* name, const char* help, std::function<double()> read) {
     callbacks_.push_back(m.AddCallback(name, help, {}, std::move(read)));
   };
+  callback("borealis_storage_log_only", "1 while this member has no rows.",
+           [this] { return has_rows_ ? 0.0 : 1.0; });
   const log::Counters& c = log_->counters();
   callback("borealis_storage_log_syncs", "fdatasyncs of the log.",
            [&c] { return static_cast<double>(c.syncs.load()); });

@@ -117,7 +117,7 @@ Status Replica::OpenStore() {
   RETURN_IF_ERROR(FinishInstall(env_.files, options_.data_dir, log_.get()));
   RETURN_IF_ERROR(CheckDamage(env_.files, options_.data_dir));
   RETURN_IF_ERROR(SnapshotSource::RemoveOld(env_.files, options_.data_dir));
-  ASSIGN_OR_RETURN(auto store, env_.open_store(StoreOptions()));
+  ASSIGN_OR_RETURN(auto store, OpenStoreOfKind());
   store_ = std::make_unique<mvcc::ReplaceableStore>(
       std::move(store), [this](const Status& why) { OnStoreDamaged(why); });
   saved_state_ = std::make_unique<SavedState>(
@@ -134,6 +134,7 @@ void Replica::OnStoreDamaged(const Status& why) const {
 }
 
 Status Replica::RebuildMachine() {
+  if (!has_rows_) return LoadRowlessMachine();
   const env::MonotonicTime start = env_.clock->Monotonic();
   const mvcc::ApplyState applied = store_->applied();
   ASSIGN_OR_RETURN(machine_, saved_state_->Rebuild(applied.index, /*recording=*/false));

@@ -32,6 +32,7 @@ void Replica::StartBackground() {
     io = SubmitTo(io_.get());
   }
   post_io_ = io;
+  post_background_ = background;
   SnapshotSource::Options source;
   source.loop = env_.loop;
   source.files = env_.files;
@@ -61,6 +62,10 @@ void Replica::StartBackground() {
   fetch.others = [this] { return links_->peers(); };
   fetch.reserve_bytes = options_.log_reserve_bytes();
   fetch.log = log_.get();
+  fetch.row_sources = [this](LogIndex at_least) {
+    return holders_.RowSources(at_least, env_.clock->Monotonic());
+  };
+  fetch.wants_rows = [this] { return has_rows_ || !options_.log_only; };
   fetch.on_ready = [this](const wire::SnapshotManifest& manifest) { OnSnapshotReady(manifest); };
   fetch.on_fatal = env_.on_fatal;
   fetch_ = std::make_unique<SnapshotFetch>(std::move(fetch));
@@ -79,6 +84,7 @@ void Replica::StartBackground() {
   trimmer.background = background;
   trimmer.on_fatal = env_.on_fatal;
   trimmer.needed_from = [this] { return LogNeededFrom(); };
+  trimmer.required_from = [this] { return LogRequiredFrom(); };
   trimmer_ = std::make_unique<Trimmer>(std::move(trimmer));
   callbacks_.push_back(
       env_.metrics->AddCallback("borealis_storage_states_saved", "Rounds of saving and trimming.",
@@ -95,12 +101,8 @@ void Replica::PollSnapshots() {
   if (switch_to_) return;
   trimmer_->Poll();
   source_->Poll();
-  const auto& wanted = raft_->snapshot_wanted();
-  if (wanted) {
-    fetch_->Want(wanted->leader, wanted->at_least);
-  } else if (fetch_->active()) {
-    fetch_->Cancel();  // another leader's log still reached
-  }
+  if (refilled_at_) return;
+  ChooseSnapshot();
   fetch_->Poll();
 }
 
@@ -108,6 +110,7 @@ void Replica::OnSnapshotRequest(MemberId from, wire::FrameType type, ByteView pa
                                 const SnapshotSource::Reply& reply) {
   if (stopped_ || !started_ || switch_to_) return reply(Unavailable("this member is not ready"));
   if (type == wire::FrameType::kSnapshotOpen) {
+    if (!from && !has_rows_) return reply(Unsupported("a log-only member has no rows to back up"));
     // One that lost its disk, under its old id. A snapshot would bring back its entries, but not
     // its votes. Its answers to heartbeats, on this very connection, have told before it could ask.
     const std::vector<MemberId> refused = raft_->status().refused_peers;
@@ -125,6 +128,10 @@ void Replica::OnSnapshotRequest(MemberId from, wire::FrameType type, ByteView pa
 }
 
 void Replica::OnSnapshotReady(const wire::SnapshotManifest& manifest) {
+  if (!has_rows_ && manifest.has_rows()) {
+    const Result<Term> term = log_->TermOf(manifest.index);
+    if (term.ok() && *term == manifest.term) return CommitRefill(manifest);
+  }
   switch_to_ = manifest;
   SchedulePump();
 }
@@ -133,7 +140,7 @@ void Replica::OnSnapshotReady(const wire::SnapshotManifest& manifest) {
 // log, store and saved state in the background. Each of those ends by itself.
 void Replica::TrySwitch() {
   const bool quiet = writer_->Idle() && deferred_.empty() && log_reads_ == 0 &&
-                     !trimmer_->running() && !source_->making() &&
+                     !trimmer_->running() && !source_->making() && !dropping_rows_ &&
                      store_->applied().index == machine_->index();
   if (!quiet) {
     env_.loop->RunAfter(std::chrono::milliseconds(2), [alive = alive_] {
@@ -164,7 +171,7 @@ Status Replica::Switch(const wire::SnapshotManifest& manifest) {
   RETURN_IF_ERROR(CommitInstall(env_.files, options_.data_dir, manifest));
   RETURN_IF_ERROR(store_->Replace([this]() -> Result<std::unique_ptr<mvcc::Store>> {
     RETURN_IF_ERROR(FinishInstall(env_.files, options_.data_dir, log_.get()));
-    return env_.open_store(StoreOptions());
+    return OpenStoreOfKind();
   }));
   RETURN_IF_ERROR(RebuildMachine());
   applier_->Rebase();

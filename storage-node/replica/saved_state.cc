@@ -14,7 +14,7 @@ constexpr size_t kWritePieceBytes = 1u << 20;
 
 }  // namespace
 
-Result<std::unique_ptr<apply::StateMachine>> SavedState::Rebuild(LogIndex index,
+Result<std::unique_ptr<apply::StateMachine>> SavedState::Rebuild(std::optional<LogIndex> at,
                                                                  bool recording) const {
   std::unique_ptr<apply::StateMachine> machine;
   ASSIGN_OR_RETURN(const bool found, files_->Exists(path_));
@@ -26,6 +26,7 @@ Result<std::unique_ptr<apply::StateMachine>> SavedState::Rebuild(LogIndex index,
   } else {
     machine = std::make_unique<apply::StateMachine>(options_, recording, level_max_);
   }
+  const LogIndex index = at.value_or(machine->index());
   if (machine->index() > index) {
     return Corruption(path_ + " is as of entry " + std::to_string(machine->index().value()) +
                       ", the store only as of " + std::to_string(index.value()));

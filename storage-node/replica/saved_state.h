@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/env/file.h"
@@ -26,10 +27,12 @@ class SavedState {
         options_(options),
         level_max_(level_max) {}
 
-  // The state machine as of entry `index`: the saved state, and the entries after it replayed with
-  // the verdicts that the store holds for them. Requires that the store has applied `index`.
+  // The state machine as of entry `at`: the saved state, and the entries after it replayed with
+  // the verdicts that the store holds for them. Requires that the store has applied `at`.
   // kCorruption when file, log and store do not belong together, or bytes are damaged.
-  Result<std::unique_ptr<apply::StateMachine>> Rebuild(LogIndex index, bool recording) const;
+  // Without an index, returns the state as it was saved.
+  Result<std::unique_ptr<apply::StateMachine>> Rebuild(std::optional<LogIndex> at,
+                                                       bool recording) const;
 
   // Replaces the file, durably and atomically. `bytes` are those of StateMachine::Save.
   Status Write(ByteView bytes) const;

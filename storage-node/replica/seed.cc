@@ -107,6 +107,12 @@ Status SeedFromMember(const Options& options, const Environment& env, const Clus
   RETURN_IF_ERROR(log.status());
   RETURN_IF_ERROR(FinishInstall(env.files, options.data_dir, log->get()));
   RETURN_IF_ERROR(CheckDamage(env.files, options.data_dir));
+  ASSIGN_OR_RETURN(const bool log_only, IsLogOnly(env.files, options.data_dir));
+  if (log_only) {
+    return InvalidArgument(options.data_dir +
+                           " belongs to a log-only member: first run it in the old cluster without "
+                           "--log-only, beside a full member, until it has the rows");
+  }
   ASSIGN_OR_RETURN(const auto store, env.open_store(SeedStoreOptions(old, env)));
   const SavedState state(env.files, options.data_dir, log->get(), store.get(),
                          {.bucket_bits = options.bucket_bits}, options.level_max);

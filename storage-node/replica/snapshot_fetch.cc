@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/checksum.h"
+#include "common/base/mutant.h"
 #include "storage-node/replica/snapshot_install.h"
 
 namespace borealis::replica {
@@ -213,11 +214,13 @@ bool SnapshotFetch::LogNeedsRoom() const {
 // Any member that is far enough can serve; one whose copy is damaged is left for the next, and so
 // is one that was asked in its stead in vain. Once nobody is left, all may have mended.
 MemberId SnapshotFetch::ChooseSource() {
-  if (!distrusted_.contains(wanted_from_)) return wanted_from_;
+  if (wanted_from_ && !distrusted_.contains(wanted_from_)) return wanted_from_;
   if (source_failed_ || Now() - source_at_ >= kSourcePatience) distrusted_.insert(source_);
-  if (!distrusted_.contains(source_)) return source_;
-  const std::vector<MemberId> others = options_.others();
+  std::vector<MemberId> others;
+  if (options_.row_sources) others = options_.row_sources(at_least_);
+  if (others.empty()) others = options_.others();
   const auto last = std::find(others.begin(), others.end(), source_);
+  if (last != others.end() && !distrusted_.contains(source_)) return source_;
   const size_t start = last == others.end() ? 0 : static_cast<size_t>(last - others.begin()) + 1;
   for (size_t i = 0; i < others.size(); ++i) {
     const MemberId next = others[(start + i) % others.size()];
@@ -285,6 +288,15 @@ void SnapshotFetch::OnManifest(ByteView payload) {
   auto manifest = wire::DecodeSnapshotManifest(payload);
   if (!manifest.ok() || manifest->cluster != options_.cluster || manifest->index < at_least_) {
     return StartOver(options_.retry_delay, "not the manifest that was asked for");
+  }
+  if (options_.wants_rows && !options_.wants_rows()) {
+    if (manifest->files.front().name != "state")
+      return StartOver(options_.retry_delay, "the state is not its first file");
+    manifest->files.resize(1);
+  } else if (options_.wants_rows && !manifest->has_rows() &&
+             !MutantIs(Mutant::kStateTakenForRows)) {
+    distrusted_.insert(source_);
+    return StartOver(options_.retry_delay, "that member is log-only");
   }
   source_at_ = Now();
   manifest_ = std::make_shared<const wire::SnapshotManifest>(std::move(*manifest));

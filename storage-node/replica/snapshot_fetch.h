@@ -47,6 +47,12 @@ class SnapshotFetch {
     std::function<std::vector<MemberId>()> others;
     // This member's own, to see whether it still catches up after a snapshot; null: not asked.
     const log::Log* log = nullptr;
+    // If this returns false only the state is fetched. If true, a snapshot without rows is refused.
+    // Without it, the snapshot is taken as it is.
+    std::function<bool()> wants_rows;
+    // Returns the members that are known to have the rows, the best first. If there are any, only
+    // they are asked in place of the wanted source.
+    std::function<std::vector<MemberId>(LogIndex at_least)> row_sources;
     // All files are there, checked and durable.
     std::function<void(const wire::SnapshotManifest&)> on_ready;
     std::function<void(const Status&)> on_fatal;  // the disk failed; any thread
@@ -55,8 +61,8 @@ class SnapshotFetch {
   explicit SnapshotFetch(Options options);
   ~SnapshotFetch();
 
-  // A snapshot as of `at_least` or later is wanted; `from` is whom to ask. May be called again and
-  // again; a transfer that makes progress is not disturbed.
+  // A snapshot as of `at_least` or later is wanted; `from`, if any, is whom to ask. May be called
+  // again and again; a transfer that makes progress is not disturbed.
   void Want(MemberId from, LogIndex at_least);
   // Gives up; what was fetched stays for a while, for a next time.
   void Cancel();
@@ -71,6 +77,10 @@ class SnapshotFetch {
   // Nothing is expected from the other side at this moment: files are checked or written.
   bool waits_for_disk() const {
     return phase_ == Phase::kPreparing || (phase_ == Phase::kFetching && asked_.empty());
+  }
+  // Returns the entry after the snapshot that is being fetched, or LogIndex(UINT64_MAX).
+  LogIndex needed_from() const {
+    return manifest_ != nullptr ? manifest_->index.Next() : LogIndex(UINT64_MAX);
   }
   uint64_t bytes_received() const { return bytes_received_; }
   // What has to be free on the disk for the snapshot that is wanted, and is not: it stands beside

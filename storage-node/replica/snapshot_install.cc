@@ -21,10 +21,22 @@ std::string DamagePath(const std::string& data_dir) {
   return env::JoinPath(data_dir, "damaged");
 }
 
+std::string LogOnlyPath(const std::string& data_dir) {
+  return env::JoinPath(data_dir, "log-only");
+}
+
+Status ClearLogOnly(env::FileSystem* files, const std::string& data_dir) {
+  ASSIGN_OR_RETURN(const bool marked, IsLogOnly(files, data_dir));
+  if (!marked) return Status::Ok();
+  RETURN_IF_ERROR(files->Remove(LogOnlyPath(data_dir)));
+  return files->SyncDir(data_dir);
+}
+
 // Entries after the snapshot, on top of its last one: this member may have acknowledged them, and
 // they may count towards a majority. Never so after a switch, which happens only without that one.
+// Earlier entries are worth keeping too: an absent full member may lack them.
 Result<bool> GoesOnAfter(const log::Log& log, const wire::SnapshotManifest& manifest) {
-  if (manifest.index.Next() < log.FirstIndex() || manifest.index >= log.LastIndex()) return false;
+  if (manifest.index.Next() < log.FirstIndex() || manifest.index > log.LastIndex()) return false;
   ASSIGN_OR_RETURN(const Term term, log.TermOf(manifest.index));
   return term == manifest.term;
 }
@@ -96,10 +108,20 @@ Status FinishInstall(env::FileSystem* files, const std::string& data_dir, log::L
     RETURN_IF_ERROR(
         log->ResetTo(manifest->index, manifest->term, {manifest->config_index, manifest->config}));
   }
+  RETURN_IF_ERROR(manifest->has_rows() ? ClearLogOnly(files, data_dir)
+                                       : MarkLogOnly(files, data_dir));
   RETURN_IF_ERROR(ClearDamage(files, data_dir));
   RETURN_IF_ERROR(files->Remove(marker));
   RETURN_IF_ERROR(files->SyncDir(data_dir));
   return files->RemoveTree(IncomingDir(data_dir));
+}
+
+Status MarkLogOnly(env::FileSystem* files, const std::string& data_dir) {
+  return files->WriteFileAtomic(LogOnlyPath(data_dir), "This member keeps the log and no rows.\n");
+}
+
+Result<bool> IsLogOnly(env::FileSystem* files, const std::string& data_dir) {
+  return files->Exists(LogOnlyPath(data_dir));
 }
 
 Status MarkDamage(env::FileSystem* files, const std::string& data_dir, const Status& why) {

@@ -27,8 +27,12 @@ Status MakeRoom(env::FileSystem* files, const std::string& data_dir, uint64_t by
 
 // Does what is left of it, if there is any. The store must be closed and the log not in use.
 // Afterwards the log is empty and begins after the snapshot; but if it holds the snapshot's last
-// entry and more (a store that is repaired: docs/design/repair.md), it stays as it is.
+// entry (a store that is repaired: docs/design/repair.md), it stays as it is.
 Status FinishInstall(env::FileSystem* files, const std::string& data_dir, log::Log* log);
+
+// Records durably that this member has no rows, until it installs a snapshot that has some.
+Status MarkLogOnly(env::FileSystem* files, const std::string& data_dir);
+Result<bool> IsLogOnly(env::FileSystem* files, const std::string& data_dir);
 
 // The store is damaged, for that reason: CheckDamage says so (kCorruption) at every start from now
 // on, until a snapshot was installed or the mark is taken away.

@@ -13,6 +13,15 @@ constexpr env::Duration kPatience = std::chrono::seconds(60);
 // another.
 constexpr env::Duration kSayAgain = std::chrono::minutes(10);
 
+// Returns the entry of the saved state, or none if that cannot be read.
+LogIndex SavedIndexOf(const Options& options, const Environment& environment) {
+  const Result<Bytes> state =
+      environment.files->ReadFile(env::JoinPath(options.data_dir, "state"), UINT64_MAX);
+  if (!state.ok()) return {};
+  const auto machine = apply::StateMachine::Load(*state, {.bucket_bits = options.bucket_bits});
+  return machine.ok() ? (*machine)->index() : LogIndex();
+}
+
 // A log whose end is damaged or gone looks like one that ends before. What was known to be
 // committed here, and what the store has applied, was durable in this log (raft/ready.cc): if it is
 // not there any more, entries are gone that this member may have acknowledged, and with a snapshot
@@ -24,7 +33,10 @@ Status CheckNothingIsLost(const Options& options, const Environment& environment
   LogIndex had = state.commit;
   // Of an installation that was cut short the store is a part.
   ASSIGN_OR_RETURN(const bool installing, InstallPending(environment.files, options.data_dir));
-  if (!installing) {
+  ASSIGN_OR_RETURN(const bool log_only, IsLogOnly(environment.files, options.data_dir));
+  if (!installing && log_only) {
+    had = std::max(had, SavedIndexOf(options, environment));
+  } else if (!installing) {
     mvcc::Options store;
     store.directory = env::JoinPath(options.data_dir, "store");
     store.cluster = options.cluster;
@@ -111,6 +123,10 @@ StoreRepair::StoreRepair(const Options& options, const Environment& environment,
   };
   fetch.others = [this] { return links_->peers(); };
   fetch.reserve_bytes = options_.log_reserve_bytes();
+  fetch.wants_rows = [this] {
+    const Result<bool> rowless = IsLogOnly(env_.files, options_.data_dir);
+    return !options_.log_only || !rowless.ok() || !*rowless;
+  };
   fetch.on_ready = [this](const wire::SnapshotManifest& manifest) {
     Finish(CommitInstall(env_.files, options_.data_dir, manifest));
   };

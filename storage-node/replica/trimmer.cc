@@ -79,7 +79,7 @@ void Trimmer::TrimSome(LogIndex saved) {
   const log::Log& log = *options_.log;
   const LogIndex before = log.FirstIndex();
   LogIndex end = log.TrimPoint(options_.log_bytes_max / 2);
-  end = std::min(end, saved.Next());
+  end = std::min({end, saved.Next(), options_.required_from()});
   const LogIndex needed = options_.needed_from();
   if (needed < end && MayKeep()) end = needed;
   if (end <= before) return;

@@ -37,6 +37,8 @@ class Trimmer {
     // The log is needed from there on by those who fetch a snapshot; LogIndex(UINT64_MAX): by none.
     // It is kept for them, also beyond its bound, while there is room on the disk.
     std::function<LogIndex()> needed_from;
+    // The log is kept from there on whether or not there is room.
+    std::function<LogIndex()> required_from = [] { return LogIndex(UINT64_MAX); };
   };
 
   explicit Trimmer(Options options);

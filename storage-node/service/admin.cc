@@ -89,6 +89,7 @@ v1::StorageStatusResponse Describe(const replica::Replica& replica, const AdminO
   out.set_applied_version(status.applied.value());
   out.set_serving(status.serving);
   out.set_room_wanted_bytes(status.room_wanted);
+  out.set_log_only(!replica.has_rows());
   out.set_level(status.level);
   out.set_level_max(apply::kLevelMax);
   out.set_software_version(options.software_version);

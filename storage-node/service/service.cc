@@ -5,6 +5,7 @@
 #include "common/wire/leases.h"
 #include "common/wire/log_entry.h"
 #include "common/wire/writer_level.h"
+#include "storage-node/mvcc/rowless_store.h"
 
 namespace borealis::service {
 
@@ -27,6 +28,7 @@ bool MaySend(rpc::Role role, FrameType type) {
       return role == rpc::Role::kMember;
     case FrameType::kSnapshotOpen:
     case FrameType::kSnapshotRead:
+    case FrameType::kHoldings:
       return role == rpc::Role::kMember || role == rpc::Role::kBackup;
     case FrameType::kLogRead:
     case FrameType::kHold:
@@ -87,6 +89,7 @@ class Service::Session : public rpc::ChannelHandler {
   size_t reads = 0;  // that wait or run
   // Of its kWatchGroup; 0: it did not ask.
   uint64_t group_request = 0;
+  bool expects_rows = true;  // what a writer was last told of this member
 
  private:
   Service* const service_;
@@ -220,6 +223,9 @@ void Service::OnFrame(Session& session, FrameType type, uint64_t request_id, Byt
     case FrameType::kWatchGroup:
       session.group_request = request_id;
       return SendGroup(session);
+    case FrameType::kHoldings:
+      if (session.role() == rpc::Role::kBackup) return SendHoldings(session, request_id);
+      return replica_.OnHoldingsFrame(MemberId(session.peer_id()), payload);
     case FrameType::kHealth:
       return replica_.OnHealthFrame(MemberId(session.channel().peer().id), payload);
     case FrameType::kSnapshotOpen:
@@ -308,6 +314,7 @@ void Service::OnCommit(Session& session, uint64_t request_id, ByteView payload) 
 }
 
 void Service::OnRead(Session& session, FrameType type, uint64_t request_id, ByteView payload) {
+  if (!replica_.has_rows()) return SendError(session.id(), request_id, mvcc::NoRows());
   if (payload.size() < 8) {
     return SendError(session.id(), request_id, Corruption("read without a version"));
   }
@@ -381,6 +388,7 @@ void Service::FinishRead(const std::shared_ptr<ReadTask>& task, Reply reply) {
 }
 
 Service::Reply Service::Read(const ReadTask& task) const {
+  if (!replica_.has_rows()) return ErrorOf(mvcc::NoRows());
   if (task.type == FrameType::kFragment) {
     Result<Bytes> reply = options_.run_fragment(replica_.store(), task.payload);
     return reply.ok() ? Reply{FrameType::kFragmentReply, std::move(*reply)}
@@ -512,7 +520,15 @@ void Service::OnSequence(Session& session, uint64_t request_id, ByteView payload
   Send(session.id(), request_id, {FrameType::kSequenceReply, wire::EncodeSequenceReply(reply)});
 }
 
+void Service::SendHoldings(Session& session, uint64_t request_id) {
+  session.expects_rows = replica_.has_rows();
+  Send(session.id(), request_id, {FrameType::kHoldings, wire::EncodeHoldings(replica_.holdings())});
+}
+
 void Service::SendGroup(Session& session) {
+  if (session.role() == rpc::Role::kWriter && session.expects_rows != replica_.has_rows()) {
+    SendHoldings(session, 0);
+  }
   Bytes group = replica_.group();
   if (group.empty()) return;  // sent when it is known
   session.channel().Send(static_cast<uint8_t>(FrameType::kGroup), session.group_request,

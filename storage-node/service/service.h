@@ -88,6 +88,7 @@ class Service {
   // Tells a writer, or all that asked for it, who is in the group.
   void SendGroup(Session& session);
   void SendGroups();
+  void SendHoldings(Session& session, uint64_t request_id);
   void OnClose(SessionId id, const Status& why);
   // To a session that may be gone.
   void Send(SessionId id, uint64_t request_id, Reply reply);

@@ -124,7 +124,7 @@ class PowerCluster:
         return binaries.parent
 
     def up(self, first=False):
-        options = ["--members", 6, "--writers", 3, "--build-dir", self.build] if first else []
+        options = ["--members", 6, "--log-only", "--writers", 3, "--build-dir", self.build] if first else []
         done = subprocess.run([ROOT / "scripts/cluster", "up", *map(str, options), "--dir", self.directory],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=150)
         if done.returncode:

@@ -160,7 +160,8 @@ void Faults::Inject() {
                         {2 * plan.leader_weight, &Faults::Transfer},
                         {plan.replace_weight, &Faults::Replace},
                         {2, &Faults::WriterCrash},
-                        {2, &Faults::WriterCut}};
+                        {2, &Faults::WriterCut},
+                        {plan.kind_weight, &Faults::SwitchKind}};
   uint64_t sum = 0;
   for (const Kind& kind : kinds) sum += kind.weight;
   uint64_t drawn = world_.Uniform(sum);
@@ -204,6 +205,16 @@ void Faults::Restart() {
   if (member == nullptr) return;
   Count("restarted");
   StopCleanly(member);
+}
+
+// Any member may get the flag, also the last ones that have rows.
+void Faults::SwitchKind() {
+  Member* member = replacing() ? nullptr : Victim();
+  if (member == nullptr) return;
+  Count("--log-only switched");
+  member->set_log_only(!member->log_only());
+  member->StopCleanly();
+  RestartLater(member);
 }
 
 void Faults::StopCleanly(Member* member) {

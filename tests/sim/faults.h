@@ -55,6 +55,7 @@ class Faults {
   void CrashInCall();
   void CrashSeveral();
   void Restart();
+  void SwitchKind();
   void StopCleanly(Member* member);
   void Upgrade();
   void RollOn();

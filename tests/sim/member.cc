@@ -71,6 +71,7 @@ Status Member::Open(Process* p) {
   }
   options.members[id_] = World::AddressOf(id_);
   options.data_dir = "data";
+  options.log_only = log_only_;
   options.inflight_appends = world_.plan.inflight_appends;
   options.append_delay = world_.plan.append_delay;
   options.entry_bytes_max = world_.plan.entry_bytes_max;
@@ -116,6 +117,15 @@ replica::Environment Member::MakeEnvironment(Process* p) {
   environment.metrics = p->metrics.get();
   environment.logger = logger_;
   environment.on_fatal = [this, life = life_](const Status& why) { OnFatal(life, why); };
+  environment.on_reopen = [this, life = life_] {
+    ++world_.faults["rows fetched again"];
+    if (process_->replica->is_leader()) (void)process_->replica->TransferLeadership(MemberId());
+    world_.control.RunAfter(std::chrono::milliseconds(100), [this, life] {
+      if (life != life_) return;
+      StopCleanly();
+      Start();
+    });
+  };
   environment.post_log = [this](env::Task task) { RunLater(DrawSync(), std::move(task)); };
   environment.post_apply = [this](env::Task task) {
     const bool lags = world_.Chance(2);
@@ -207,6 +217,9 @@ void Member::Guard(env::Task& task) {
   } catch (const ProcessDied& died) {
     task = nullptr;  // what it holds goes before what that lives on
     End(died.why);
+  }
+  if (world_.plan.log_only > 0 && running() && process_->replica != nullptr) {
+    world_.copies.OnHoldings(id_, replica().holdings(), world_.one_log.last(), lost_data());
   }
   const bool leads = running() && process_->replica != nullptr && process_->replica->is_leader();
   if (std::exchange(leads_, leads) == leads || !leads || !world_.on_leads) return;

@@ -37,6 +37,9 @@ class Member {
   void Start();
   // Of the program that it was last started with.
   uint32_t level_max() const { return level_max_; }
+  // The flag of its next start.
+  bool log_only() const { return log_only_; }
+  void set_log_only(bool log_only) { log_only_ = log_only; }
   void Die(Death how);
   // It left the group: it stays down.
   void Retire();
@@ -135,6 +138,7 @@ class Member {
   bool damaged_ = false;              // its disk holds something else than it was given
   bool forgetful_ = false;            // so that the end of its log may be gone without a trace
   bool wiped_ = false;
+  bool log_only_ = id_.value() <= world_.plan.log_only;
   bool lost_ = false;
   bool retired_ = false;
   uint32_t level_max_ = 1;

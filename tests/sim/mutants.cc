@@ -37,6 +37,9 @@ constexpr Name kNames[] = {
     {"lease_used_after_end", Mutant::kLeaseUsedAfterEnd},
     {"commit_ignores_holders", Mutant::kCommitIgnoresHolders},
     {"new_leader_ignores_leases", Mutant::kNewLeaderIgnoresLeases},
+    {"rows_dropped_unasked", Mutant::kRowsDroppedUnasked},
+    {"log_trimmed_past_stores", Mutant::kLogTrimmedPastStores},
+    {"state_taken_for_rows", Mutant::kStateTakenForRows},
 };
 
 }  // namespace

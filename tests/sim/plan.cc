@@ -89,6 +89,7 @@ Status Plan::Set(const std::string& name, uint64_t value) {
       {"writers_cut_percent", &writers_cut_percent},
       {"upgrade_weight", &upgrade_weight},
       {"lie_weight", &lie_weight},
+      {"kind_weight", &kind_weight},
   };
   const std::map<std::string, env::Duration*> times = {
       {"horizon_interval_ms", &horizon_interval},
@@ -105,6 +106,10 @@ Status Plan::Set(const std::string& name, uint64_t value) {
   } else if (name == "members") {
     members = static_cast<int>(value);
     impaired_max = members / 3;
+  } else if (name == "log_only") {
+    log_only = value;
+    kind_weight = seed % 3 * 6;
+    return Set("members", 6);
   } else if (name == "lose_quorum") {
     lose_quorum = value != 0;
   } else if (name == "inflight_appends") {

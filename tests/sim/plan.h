@@ -16,6 +16,7 @@ struct Plan {
 
   int members = 6;
   int writers = 3;
+  uint64_t log_only = 0;  // founders, of six, that begin with the flag; only set by name
   // How many members may be impaired at once (design.md, P7); with lose_quorum all of them.
   int impaired_max = 2;
   bool lose_quorum = false;
@@ -56,6 +57,7 @@ struct Plan {
   uint64_t leader_weight = 2;
   uint64_t replace_weight = 0;
   uint64_t upgrade_weight = 0;
+  uint64_t kind_weight = 0;      // restarts that add or remove --log-only
   uint64_t lie_weight = 0;       // misdirected writes, ignored syncs
   uint64_t leader_percent = 40;  // of the faults that hit the leader
   env::Duration outage_max = std::chrono::seconds(6);

@@ -20,6 +20,9 @@ void Replacements::Begin(Member* old) {
   old_ = old;
   members_.push_back(std::make_unique<Member>(world_, MemberId(members_.size() + 1)));
   new_ = members_.back().get();
+  const auto flagged = std::ranges::count_if(
+      members_, [](const auto& member) { return member->log_only() && !member->retired(); });
+  new_->set_log_only(old->log_only() && flagged <= 3);
   new_->Start();
   Step();
 }

@@ -146,6 +146,7 @@ bool Simulation::AllCaughtUp() {
     if (member->lost()) continue;
     if (!member->running()) return false;
     if (member->disk_faulty()) continue;  // its disk has lied: it may be refused for good
+    if (!member->log_only() && !member->replica().has_rows()) return false;
     const auto status = member->replica().status();
     if (status.certified_index != world_.one_log.last() || status.applied != status.certified) {
       return false;
@@ -190,6 +191,7 @@ void Simulation::CompareMembers() {
     if (member->replica().status().verdict_hash != world_.one_log.hash_at(world_.one_log.last())) {
       world_.findings.Fail("equal_verdicts", "member ", member->id(), " ends with another hash");
     }
+    if (!member->replica().has_rows()) continue;
     mvcc::ScanRequest request;
     request.version = version;
     request.rows_max = 1'000'000;

@@ -11,6 +11,7 @@
 #include "common/testing/sim_loop.h"
 #include "common/testing/sim_net.h"
 #include "tests/sim/checks/clients.h"
+#include "tests/sim/checks/copies.h"
 #include "tests/sim/checks/level.h"
 #include "tests/sim/checks/one_log.h"
 #include "tests/sim/plan.h"
@@ -37,6 +38,7 @@ struct World {
     for (int i = 1; i <= p.members; ++i) group.emplace_back(static_cast<uint64_t>(i));
     // Leases need level 2. Where there are upgrades, the first one brings it.
     if (p.lease_holders > 0 && p.upgrade_weight == 0) newest_program = 2;
+    if (p.log_only > 0) newest_program = 3;
   }
 
   uint64_t Uniform(uint64_t n) { return random.Uniform(n); }
@@ -67,6 +69,7 @@ struct World {
   StrongReads strong_reads;
   Values values;
   Stream stream;
+  Copies copies{findings};
 
   std::vector<MemberId> group;             // whom writers know; members are replaced
   std::function<void(MemberId)> on_leads;  // called when a member has begun to lead

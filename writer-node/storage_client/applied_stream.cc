@@ -72,10 +72,22 @@ void AppliedStream::Retry() {
 
 void AppliedStream::OnUp(MemberId id) {
   if (started_ && !source_) Subscribe(id);
+  PreferFullMember();
 }
 
 void AppliedStream::OnDown(MemberId id) {
   if (started_ && source_ == id) SubscribeElsewhere("its channel broke");
+  PreferFullMember();
+}
+
+// The leader sends each entry at once to every member that feeds a stream or serves reads. If the
+// same three do both, they make a quorum with a log-only leader, and no more appends are needed.
+void AppliedStream::PreferFullMember() {
+  if (!members_->up(source_) || members_->has_rows(source_)) return;
+  const MemberId nearest = members_->Nearest();
+  if (!members_->has_rows(nearest)) return;
+  Leave();
+  Subscribe(nearest);
 }
 
 void AppliedStream::NoteVersion(Version known) {

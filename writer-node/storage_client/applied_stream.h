@@ -53,6 +53,8 @@ class AppliedStream {
   // From Members' events.
   void OnUp(MemberId id);
   void OnDown(MemberId id);
+  // Moves the subscription from a log-only member to a full one, if one is up.
+  void PreferFullMember();
   void OnBatch(MemberId from, uint64_t request_id, ByteView payload);
   // False when the error answers no subscription of ours.
   bool OnError(MemberId from, uint64_t request_id, ByteView payload);

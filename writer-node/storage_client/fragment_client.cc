@@ -29,7 +29,8 @@ FragmentClient::FragmentClient(env::Loop& loop, Members* members, env::FiberGrou
 
 std::vector<MemberId> FragmentClient::Workers() const {
   std::vector<MemberId> workers = members_->by_distance();
-  std::erase_if(workers, [this](MemberId id) { return !members_->up(id); });
+  std::erase_if(workers,
+                [this](MemberId id) { return !members_->up(id) || !members_->has_rows(id); });
   std::stable_partition(workers.begin(), workers.end(),
                         [this](MemberId id) { return id != members_->leader(); });
   return workers;

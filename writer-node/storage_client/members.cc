@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/checksum.h"
+#include "common/wire/holdings.h"
 
 namespace borealis::storage_client {
 namespace {
@@ -53,6 +54,13 @@ void Members::Arrange() {
   std::stable_partition(order_.begin(), order_.end(), [&](MemberId id) {
     return !options_.zone.empty() && members_.at(id).address.zone == options_.zone;
   });
+  std::ranges::stable_partition(order_, [this](MemberId id) { return has_rows(id); });
+}
+
+void Members::SetHasRows(MemberId id, bool has_rows) {
+  const auto member = members_.find(id);
+  if (member != members_.end() && std::exchange(member->second.has_rows, has_rows) != has_rows)
+    Arrange();
 }
 
 void Members::SetMembers(const std::vector<MemberAddress>& wanted) {
@@ -115,6 +123,7 @@ void Members::Start(Member* member) {
   rpc::ChannelClient::Events events;
   events.on_up = [this, id](rpc::Channel&) {
     logger_.Info("member connected", {{"member", id}});
+    SetHasRows(id, true);  // it answers the next request with kHoldings otherwise
     AskForGroup(id);
     events_.on_up(id);
   };
@@ -205,6 +214,11 @@ void Members::OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView
   const auto member = members_.find(from);
   if (member != members_.end()) member->second.suspect = false;
   if (type == static_cast<uint8_t>(wire::FrameType::kGroup)) return OnGroup(from, payload);
+  if (type == static_cast<uint8_t>(wire::FrameType::kHoldings)) {
+    if (const auto holdings = wire::DecodeHoldings(payload); holdings.ok())
+      SetHasRows(from, holdings->has_rows);
+    return events_.on_frame(from, wire::FrameType::kHoldings, request_id, payload);
+  }
   // These do not show that the member can commit or read.
   const bool unasked = type == static_cast<uint8_t>(wire::FrameType::kStreamBatch) ||
                        type == static_cast<uint8_t>(wire::FrameType::kLockEvents) ||

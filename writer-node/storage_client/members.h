@@ -56,8 +56,10 @@ class Members {
 
   bool up(MemberId id) const;
   size_t up_count() const;
+  // Returns false for a member that has reported to be log-only.
+  bool has_rows(MemberId id) const { return members_.at(id).has_rows; }
   // All members, those of this zone first, the rest in the order of their ids (rotated by the
-  // writer's name, so that writers spread).
+  // writer's name, so that writers spread). Log-only members come last.
   const std::vector<MemberId>& by_distance() const { return order_; }
   // The first of by_distance() after `not_this` that is up; none when no channel is.
   MemberId Nearest(MemberId not_this = MemberId()) const;
@@ -102,6 +104,7 @@ class Members {
     std::unique_ptr<rpc::ChannelClient> client;
     env::MonotonicTime last_answer;
     bool suspect = false;
+    bool has_rows = true;
     env::MonotonicTime ask_again;  // a suspect, for a sign of life
   };
   void OnFrame(MemberId from, uint8_t type, uint64_t request_id, ByteView payload);
@@ -110,6 +113,7 @@ class Members {
   void OnGroup(MemberId from, ByteView payload);
   void SetMembers(const std::vector<MemberAddress>& wanted);
   void Arrange();
+  void SetHasRows(MemberId id, bool has_rows);
   void AskForGroup(MemberId id);
   void AskSuspectsAgain();
   bool IsSuspect(MemberId id) const;

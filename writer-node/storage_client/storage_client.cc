@@ -152,6 +152,8 @@ void StorageClient::OnFrame(MemberId from, wire::FrameType type, uint64_t reques
       return commits_.OnVerdicts(from, request_id, payload);
     case wire::FrameType::kStreamBatch:
       return stream_.OnBatch(from, request_id, payload);
+    case wire::FrameType::kHoldings:
+      return stream_.PreferFullMember();
     case wire::FrameType::kPeerRequest:
       return peers_.OnRequest(from, payload);
     case wire::FrameType::kError:
