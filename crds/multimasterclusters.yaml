@@ -196,6 +196,14 @@ spec:
                       maxSize: {type: string, maxLength: 32, pattern: '^([0-9]+([.][0-9]+)?)(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: No volume grows by itself beyond this.}
                       usedPercent: {type: integer, default: 70, minimum: 1, maximum: 95, description: Volumes grow when one is this full.}
                       stepPercent: {type: integer, default: 50, minimum: 10, maximum: 400, description: By how much they grow.}
+                  logOnly: {type: boolean, description: 'With six members, one in each zone keeps the log but no rows. It has no effect on fewer members. A change restarts three members, one at a time.'}
+                  logOnlySize:
+                    type: string
+                    maxLength: 32
+                    pattern: ^([0-9]+([.][0-9]+)?)(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    description: Of each log-only member's volume. Default, spec.storage.size. Existing volumes do not shrink, and a member can become full again only if its volume can be expanded.
+                    x-kubernetes-validations:
+                    - {rule: '!isQuantity(self) || quantity(self).compareTo(quantity(''1Gi'')) >= 0', message: spec.storage.logOnlySize must be at least 1Gi}
                   podTemplate:
                     type: object
                     description: Overlay for the pods. Containers, volumes and environment variables are merged by name. A change restarts the pods, one at a time.
@@ -834,7 +842,7 @@ spec:
                   ready: {type: integer}
                   writeQuorumMargin: {type: integer, description: Members that may still be lost before writes stop.}
                   summary: {type: string}
-                  size: {type: string, maxLength: 32, description: Requested size of the smallest volume.}
+                  size: {type: string, maxLength: 32, description: Requested size of the smallest volume of a full member.}
                   byZone:
                     type: object
                     additionalProperties: {type: integer}
@@ -855,6 +863,7 @@ spec:
                     term: {type: integer, format: int64}
                     durableIndex: {type: integer, format: int64}
                     version: {type: integer, format: int64}
+                    logOnly: {type: boolean, description: The member has no rows at present.}
               endpoints:
                 type: object
                 properties:

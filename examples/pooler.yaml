@@ -10,6 +10,7 @@ spec:
       requests: {cpu: 50m, memory: 64Mi}
   storage:
     members: 6
+    logOnly: true
     size: 2Gi
     resources:
       requests: {cpu: 50m, memory: 128Mi}

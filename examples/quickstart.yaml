@@ -1,4 +1,4 @@
-# A cluster of three writers over six members, two in each of three zones.
+# A cluster of three writers over six members: a full and a log-only one in each of three zones.
 apiVersion: borealisdb.io/v1alpha1
 kind: MultiMasterCluster
 metadata:
@@ -11,6 +11,7 @@ spec:
       requests: {cpu: 50m, memory: 64Mi}
   storage:
     members: 6
+    logOnly: true
     size: 2Gi
     resources:
       requests: {cpu: 50m, memory: 128Mi}

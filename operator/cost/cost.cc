@@ -145,8 +145,12 @@ Json Estimate::ToJson() const {
 Estimate EstimateCost(const api::Cluster& cluster, const Stored& stored) {
   Estimate estimate{PricesOf(cluster), {}};
   if (!cluster.hibernate) AddAllPods(cluster, &estimate);
-  const double volume_bytes =
-      std::max(stored.volume_bytes, cluster.members * AmountOf(Json(cluster.size)));
+  const Json& log_only_size = cluster.At("/storage/logOnlySize");
+  double requested = cluster.members * AmountOf(Json(cluster.size));
+  if (cluster.members == 6 && cluster.At("/storage/logOnly") == true && log_only_size.is_string()) {
+    requested = requested / 2 + 3 * AmountOf(log_only_size);
+  }
+  const double volume_bytes = std::max(stored.volume_bytes, requested);
   AddStorage("volumes", std::max(stored.volumes, cluster.members), volume_bytes / kBytesPerGib,
              estimate.prices.volume_gib_month, &estimate);
   if (!cluster.At("/backup").is_null()) {

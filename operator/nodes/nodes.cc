@@ -250,6 +250,7 @@ class GrpcNodes final : public Nodes {
             beat.disk_bytes = answer->disk_bytes();
             beat.disk_free_bytes = answer->disk_free_bytes();
             beat.room_wanted = answer->room_wanted_bytes();
+            beat.log_only = answer->log_only();
             beat.backlog = BacklogOf(*answer);
             beat.group = GroupOf(*answer);
             beat.scrub = ScrubOf(answer->scrub());

@@ -106,6 +106,7 @@ struct Beat {
   Settings settings;
   Load load;  // a writer's
   Vitals vitals;
+  bool log_only = false;  // a member that has no rows at present
 };
 
 // Whether a learner can take a voter's work. The leader looks at its log alone; but commits wait

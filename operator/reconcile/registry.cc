@@ -36,7 +36,7 @@ const std::vector<Feature>& Features() {
       NetworkPolicyFeature(),   AutoscalingFeature(), BootstrapFeature(),      ArchiveFeature(),
       LevelFeature(),           CapacityFeature(),    ForceBootstrapFeature(), DrillFeature(),
       MonitoringFeature(),      AlarmsFeature(),      CostFeature(),           PoolerFeature(),
-      ConnectionRulesFeature(), ResourcesFeature(),
+      ConnectionRulesFeature(), ResourcesFeature(),   LogOnlyFeature(),
   };
   return features;
 }

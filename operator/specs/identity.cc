@@ -32,16 +32,18 @@ Json MemberJson(const Member& m) {
   if (m.retired) json["retired"] = true;
   if (m.joining) json["joining"] = true;
   if (m.leaving) json["leaving"] = true;
+  if (m.log_only) json["logOnly"] = true;
   if (!m.volume.empty()) json["volume"] = m.volume;
   return json;
 }
 
 void ParseMembers(const Json& data, Identity* identity) {
   for (const Json& m : Json::parse(data.at("members").get<std::string>())) {
-    identity->members.push_back(
-        {m.at("id").get<uint64_t>(), m.at("pod"), m.at("zone"), m.at("diskUid"),
-         m.value("replaces", 0ul), m.value("unasked", false), m.value("retired", false),
-         m.value("joining", false), m.value("leaving", false), m.value("volume", "")});
+    identity->members.push_back({m.at("id").get<uint64_t>(), m.at("pod"), m.at("zone"),
+                                 m.at("diskUid"), m.value("replaces", 0ul),
+                                 m.value("unasked", false), m.value("retired", false),
+                                 m.value("joining", false), m.value("leaving", false),
+                                 m.value("volume", ""), m.value("logOnly", false)});
     identity->last_id = std::max(identity->last_id, identity->members.back().id);
   }
   if (!data.contains("founders")) {  // written before members could be replaced

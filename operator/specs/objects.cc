@@ -240,7 +240,7 @@ Json Disk(const api::Cluster& cluster, const Identity& identity, const Member& m
                {"metadata", std::move(metadata)},
                {"spec",
                 {{"accessModes", {"ReadWriteOnce"}},
-                 {"resources", {{"requests", {{"storage", cluster.size}}}}}}}};
+                 {"resources", {{"requests", {{"storage", DiskSize(cluster, member)}}}}}}}};
   if (!cluster.storage_class.empty()) disk["spec"]["storageClassName"] = cluster.storage_class;
   return disk;
 }

@@ -79,6 +79,7 @@ struct Member {
   bool joining = false;  // is to be one more; holds no place before it votes
   bool leaving = false;  // is to be one less; holds its place until the others go on without it
   std::string volume = {};  // the PersistentVolume that its PVC is bound to
+  bool log_only = false;    // is to run with --log-only
 };
 
 // What was decided once and must never be decided again; kept in the ConfigMap <cluster>-identity.
@@ -134,6 +135,13 @@ void AddMembers(Identity* identity, const api::Cluster& cluster,
 // stays if it can. Empty: that cannot be.
 std::vector<uint64_t> ChooseLeaving(const Identity& identity, int members,
                                     const std::set<uint64_t>& ready, uint64_t leader);
+
+// Decides which members are log-only, and returns whether that has changed. A choice is kept; a new
+// one prefers those in `rowless`, and then the newest member of the zone.
+bool AssignLogOnly(Identity* identity, const api::Cluster& cluster,
+                   const std::set<uint64_t>& rowless);
+// Returns the size that the member's volume should have.
+std::string DiskSize(const api::Cluster& cluster, const Member& member);
 
 std::string IdentityName(const api::Cluster& cluster);
 std::string SecretName(const api::Cluster& cluster);

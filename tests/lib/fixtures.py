@@ -53,7 +53,9 @@ class Kube:
         subprocess.run([self.root / "kube" / "cluster", "down", "--stale"], check=True)
         try:
             cluster = kube.install(self.instance, self.preset, owner=os.getpid())
-            cluster.apply((self.root / "examples" / "quickstart.yaml").read_text())
+            # Many tests read who leads and then act on that pod. With log-only members the leadership also moves by itself,
+            # so the tests that want them turn them on.
+            cluster.apply((self.root / "examples" / "quickstart.yaml").read_text().replace("logOnly: true", "logOnly: false"))
             cluster.wait_ready(seconds=240)
         except (kube.ProviderError, kube.Timeout, subprocess.SubprocessError) as error:
             raise FixtureError(str(error)) from error

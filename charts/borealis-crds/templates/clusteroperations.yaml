@@ -119,6 +119,7 @@ spec:
                     startedAt: {type: string, format: date-time}
                     where: {type: string, description: File and offset of the damage.}
               survivor: {type: string, description: The member that a ForceBootstrap starts from.}
+              survivorWasLogOnly: {type: boolean, description: That member fetches the rows first.}
               mayBeLost: {type: string, description: The commits that a ForceBootstrap may lose.}
               pods:
                 type: array

@@ -136,6 +136,8 @@ std::set<uint64_t> ReadyMembers(const Run& run, const nodes::Group& group) {
   for (const specs::Member& member : run.identity.members) {
     const auto in = group.members.find(member.id);
     const bool counts = in != group.members.end() && !in->second.refused && !in->second.silent;
+    // Of three members each needs the rows.
+    if (member.log_only || run.Beat(member.pod).log_only) continue;
     if (counts && MemberIsReady(run, member.pod)) ready.insert(member.id);
   }
   return ready;

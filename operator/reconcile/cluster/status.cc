@@ -71,6 +71,7 @@ void CountMembers(const Run& run, Figures* f) {
          {"node", pod == run.pods.end() ? "" : kube::TextAt(pod->second, {"spec", "nodeName"})},
          {"ready", ready},
          {"term", beat.term}});
+    if (beat.answered ? beat.log_only : member.log_only) f->members.back()["logOnly"] = true;
     // A new member is not ready while it copies the data, but there.
     const bool copies =
         !specs::HoldsPlace(member) && beat.answered && beat.silence <= nodes::kSuspectAfter;
@@ -205,12 +206,12 @@ void ReportNotes(const Run& run, StatusReport& report) {
   if (run.identity.app_database) report.status["appSecret"] = specs::AppSecretName(run.cluster);
 }
 
-// Returns the request of the smallest volume, or null.
+// Returns the request of the smallest volume of a full member, or null.
 Json SmallestVolume(const Run& run) {
   const Json* smallest = nullptr;
   for (const specs::Member& member : run.identity.members) {
     const auto disk = run.disks.find(specs::DiskName(member));
-    if (disk == run.disks.end() || member.retired) continue;
+    if (disk == run.disks.end() || member.retired || member.log_only) continue;
     if (smallest == nullptr || RequestedBytes(disk->second) < RequestedBytes(*smallest)) {
       smallest = &disk->second;
     }

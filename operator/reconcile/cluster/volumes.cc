@@ -51,16 +51,15 @@ bool IsDiskOf(const specs::Identity& identity, const specs::Member& member, cons
 }
 
 // A volume that cannot grow still works, so the cluster stays Ready.
-void ExpandDisk(Run& run, const Json& disk) {
-  const auto wanted = api::ParseQuantity(run.cluster.size);
+void ExpandDisk(Run& run, const Json& disk, const std::string& size) {
+  const auto wanted = api::ParseQuantity(size);
   const double has = RequestedBytes(disk);
   if (has == 0 || !wanted.ok() || has >= *wanted) return;
-  const auto grown = run.context.api.Patch(
-      kube::PersistentVolumeClaims(), run.cluster.ns, kube::Name(disk),
-      {{"spec", {{"resources", {{"requests", {{"storage", run.cluster.size}}}}}}}}, {});
+  const auto grown =
+      run.context.api.Patch(kube::PersistentVolumeClaims(), run.cluster.ns, kube::Name(disk),
+                            {{"spec", {{"resources", {{"requests", {{"storage", size}}}}}}}}, {});
   if (grown.ok()) {
-    return run.Event("Normal", "VolumeExpanding",
-                     kube::Name(disk) + " grows to " + run.cluster.size);
+    return run.Event("Normal", "VolumeExpanding", kube::Name(disk) + " grows to " + size);
   }
   run.WaitFor({"VolumeNotExpanded", Severity::kNotice},
               "the volume " + kube::Name(disk) + " to grow: " + grown.status().message(),
@@ -107,7 +106,7 @@ Result<bool> EnsureDisk(Run& run, specs::Member& member) {
   }
   member.disk_uid = kube::Uid(disk);
   member.volume = kube::TextAt(disk, {"spec", "volumeName"});
-  ExpandDisk(run, disk);
+  ExpandDisk(run, disk, specs::DiskSize(run.cluster, member));
   RETURN_IF_ERROR(SyncMetadata(run, kube::PersistentVolumeClaims(), disk,
                                specs::Disk(run.cluster, run.identity, member)["metadata"]));
   return true;

@@ -74,12 +74,18 @@ Next ChooseSurvivor(Operation& o, const specs::Identity& identity,
   if (o.context.now() < kube::ParseTime(since) + kLeaderlessSeconds || survivors.empty()) {
     return {Status::Ok(), env::Duration(kWaitMs * 1000)};
   }
+  if (std::ranges::all_of(survivors, [](const auto& one) { return one.second.log_only; })) {
+    return o.End(false, {},
+                 "only log-only members answer: bring back a full one, or restore a backup");
+  }
   const auto position = [](const nodes::Beat& b) {
     return std::pair(b.durable_term, b.durable_index);
   };
-  const auto best = std::max_element(
-      survivors.begin(), survivors.end(),
-      [&](const auto& a, const auto& b) { return position(a.second) < position(b.second); });
+  const auto best =
+      std::max_element(survivors.begin(), survivors.end(), [&](const auto& a, const auto& b) {
+        return std::pair(position(a.second), !a.second.log_only) <
+               std::pair(position(b.second), !b.second.log_only);
+      });
   const auto chosen = o.spec.member.empty() ? best : survivors.find(o.spec.member);
   if (chosen == survivors.end()) {
     return o.End(false, {}, o.spec.member + " is no voter with a usable log that answers");
@@ -89,9 +95,17 @@ Next ChooseSurvivor(Operation& o, const specs::Identity& identity,
       o.Patch({{"phase", "Running"},
                {"message", "starting again from " + chosen->first},
                {"survivor", chosen->first},
+               {"survivorWasLogOnly", chosen->second.log_only},
                {"mayBeLost", WhatMayBeLost(o, identity, survivors.size(), chosen->second, newest)}},
               /*guarded=*/true),
       env::Duration(0)};
+}
+
+// upkeep/log_only.cc restarts a log-only survivor as a full member. It does not answer meanwhile.
+bool FetchesRows(const Operation& o, const std::map<std::string, nodes::Beat>& survivors,
+                 const std::string& survivor) {
+  if (survivors.contains(survivor)) return survivors.at(survivor).log_only;
+  return kube::At(o.object, {"status", "survivorWasLogOnly"}) == true;
 }
 
 Next RewriteIdentity(Operation& o, const api::Cluster& cluster, specs::Identity identity,
@@ -140,8 +154,21 @@ Next ForceBootstrap(Operation& o, const api::Cluster& cluster, const Json& clust
             " has a quorum: nothing was changed; lost members are replaced by ReplaceMember");
   }
   if (survivor.empty()) return ChooseSurvivor(o, *identity, survivors);
+  if (FetchesRows(o, survivors, survivor)) {
+    return o.Wait(
+        "Running",
+        survivor + " is log-only and must fetch the rows first; its log shows the progress",
+        kWaitMs);
+  }
   if (survivors.count(survivor) == 0) {
     return o.End(false, {}, survivor + " does not answer any more: nothing was changed");
+  }
+  const auto is_newer = [&chosen = survivors.at(survivor)](const auto& other) {
+    return std::pair(other.second.durable_term, other.second.durable_index) >
+           std::pair(chosen.durable_term, chosen.durable_index);
+  };
+  if (o.spec.member.empty() && std::ranges::any_of(survivors, is_newer)) {
+    return o.End(false, {}, "a member with a newer log has returned: create the operation again");
   }
   return RewriteIdentity(o, cluster, *identity, *object, survivor);
 }

@@ -37,6 +37,7 @@ Outcome GrowVolumes(Run& run) {
   for (const specs::Member& member : run.identity.members) {
     const auto disk = run.disks.find(specs::DiskName(member));
     if (disk == run.disks.end() || member.retired) continue;
+    if (member.log_only && !run.cluster.At("/storage/logOnlySize").is_null()) continue;
     const double requested = RequestedBytes(disk->second);
     // One step at a time: not while the last is under way, nor on a heartbeat from before it. A
     // file system has a few percent less than its volume.
@@ -63,7 +64,10 @@ void ReportCapacity(const Run& run, StatusReport& report) {
   }
   if (names.empty()) return;
   const std::string message = "more than " + std::to_string(kWarnPercent) + "% full: " + names +
-                              "; raise spec.storage.size or spec.storage.autoGrow.maxSize";
+                              "; raise spec.storage.size or spec.storage.autoGrow.maxSize" +
+                              (run.cluster.At("/storage/logOnlySize").is_null()
+                                   ? ""
+                                   : ", or for a log-only member spec.storage.logOnlySize");
   report.Condition("VolumesFilling", true, "LowOnSpace", message);
   if (ConditionOf(run.object, "VolumesFilling").is_null()) {
     run.context.events.Record(run.object, "Warning", "VolumesFilling", message);

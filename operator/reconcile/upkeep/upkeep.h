@@ -12,5 +12,7 @@ Feature CapacityFeature();
 // Carries out a ForceBootstrap once the operation has written it into the identity.
 Feature ForceBootstrapFeature();
 Feature ResourcesFeature();
+// Follows spec.storage.logOnly.
+Feature LogOnlyFeature();
 
 }  // namespace borealis::reconcile

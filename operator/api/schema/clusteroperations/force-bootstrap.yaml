@@ -13,4 +13,5 @@ properties:
   status:
     properties:
       survivor: {type: string, description: The member that a ForceBootstrap starts from.}
+      survivorWasLogOnly: {type: boolean, description: That member fetches the rows first.}
       mayBeLost: {type: string, description: The commits that a ForceBootstrap may lose.}

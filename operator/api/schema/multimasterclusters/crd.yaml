@@ -196,7 +196,7 @@ spec:
                     ready: {type: integer}
                     writeQuorumMargin: {type: integer, description: Members that may still be lost before writes stop.}
                     summary: {type: string}
-                    size: {type: string, maxLength: 32, description: Requested size of the smallest volume.}
+                    size: {type: string, maxLength: 32, description: Requested size of the smallest volume of a full member.}
                     byZone: {type: object, additionalProperties: {type: integer}}
                 members:
                   type: array
