@@ -9,10 +9,12 @@ from .system import BOREALIS, WRITERS, PostgresProtocolSystem
 
 class ConfiguredProcesses(Processes):
     writer_flags: tuple[str, ...] = ()
+    log_only = False
 
     def cluster(self, *arguments: object) -> str:
         if arguments[0] == "up":
             arguments += tuple(f"--writer-flag={flag}" for flag in self.writer_flags)
+            arguments += ("--log-only",) if self.log_only else ()
         return str(super().cluster(*arguments))
 
 
@@ -22,6 +24,7 @@ class Borealis(PostgresProtocolSystem):
     def __init__(self, settings: Settings, writers: int = WRITERS) -> None:
         directory = settings.scratch / "borealis"
         self.cluster = ConfiguredProcesses(directory, settings.build, settings.members, writers)
+        self.cluster.log_only = settings.members == 6
         # Unlike the flags, this file can change before a restart.
         self.parameters = directory.with_suffix(".yaml")
         self.cluster.writer_flags = (f"--config={self.parameters}", *settings.writer_flags)
@@ -38,7 +41,8 @@ class Borealis(PostgresProtocolSystem):
         self.cluster.stop()
 
     def version(self) -> str:
-        return f"{self.cluster.members} members, {WRITERS} writers"
+        members = "3 full and 3 log-only" if self.cluster.log_only else self.cluster.members
+        return f"{members} members, {WRITERS} writers"
 
     def recover(self) -> None:
         self.cluster.cluster("up")
