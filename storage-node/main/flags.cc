@@ -219,11 +219,11 @@ Flags ParseFlagsOrExit(int argc, char** argv) {
                           "A new member with a new id: waits until the leader adds it to the group "
                           "(borealis-ctl members). Counts at the first start only."),
                     false);
-  auto log_only =
-      registry.Bool(Named("log-only",
-                          "Votes and keeps the log, but drops its rows once three other voters "
-                          "have them. Without the flag, a log-only member fetches the rows again."),
-                    false);
+  auto log_only = registry.Bool(
+      Named("log-only",
+            "Votes and keeps the log, but drops its rows once three voters "
+            "without the flag have them. A member that loses the flag fetches them again."),
+      false);
   auto hold_level = registry.Bool(
       Named("hold-level",
             "Keeps an upgrade reversible: the level of an existing cluster rises only by "

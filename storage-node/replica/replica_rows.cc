@@ -87,8 +87,10 @@ void Replica::TickRows() {
     const bool is_new = !in_group_ && !own.log_last && holders_.heard_others();
     if (is_new || holders_.MayDropRows(own.log_first, now)) return DropRows();
     if (now - opened_at_ > kDropOverdue) {
-      env_.logger.Warning("this member keeps its rows despite --log-only",
-                          {{"needs", "level 3, and three full voters up, one in each zone"}});
+      env_.logger.Warning(
+          "this member keeps its rows despite --log-only",
+          {{"needs",
+            "level 3, and in each of three zones a voter with rows and without the flag"}});
     }
   }
   if (!refilled_at_ || now - *refilled_at_ < kReopenNotice || reopen_asked_) return;
