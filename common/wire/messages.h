@@ -54,7 +54,7 @@ enum class FrameType : uint8_t {
   kSnapshotManifest = 34,
   kSnapshotRead = 35,
   kSnapshotData = 36,
-  kHealth = 38,  // member to member, one way: health.h
+  kHealth = 38,    // member to member, one way: health.h
   kHoldings = 39,  // holdings.h
   // From writer to writer, through a member: peers.h.
   kPeerAttach = 50,

@@ -4,6 +4,7 @@
 #include "common/base/checksum.h"
 #include "common/testing/fuzz/fuzz.h"
 #include "common/wire/health.h"
+#include "common/wire/holdings.h"
 #include "common/wire/leases.h"
 #include "common/wire/lock_messages.h"
 #include "common/wire/messages.h"
@@ -63,6 +64,7 @@ void FuzzOne(ByteView input) {
   RoundTrip(input, DecodeLockFrame, EncodeLockFrame);
   RoundTrip(input, DecodeLeaseMessage, EncodeLeaseMessage);
   RoundTrip(input, DecodeLeaseNotice, EncodeLeaseNotice);
+  RoundTrip(input, DecodeHoldings, EncodeHoldings);
   switch (decoder) {
     case 0:
       return RoundTrip(input, DecodeVerdict, EncodeOne);
@@ -159,6 +161,7 @@ std::vector<Bytes> FuzzSeeds() {
       FuzzInput(17, EncodeGroup({LogIndex(3), {{MemberId(1), true, "host:1", "a"}}})),
       FuzzInput(18, EncodeSnapshotRead({LogIndex(9), 1, 4096, 512})),
       FuzzInput(19, EncodeHealth({1, 2, 3, 4, 5, 6})),
+      FuzzInput(19, EncodeHoldings({})),
       FuzzInput(20, EncodeLockWatch({Incarnation(1), 2})),
       FuzzInput(21, EncodeLockState(LockState::kHeld)),
       FuzzInput(22, EncodeWriterLevel({Incarnation(4), 3})),
