@@ -13,10 +13,11 @@ from comparison.command import PROGRAMS, commit, hardware
 from comparison.settings import ROOT, Settings
 from comparison.system import BenchError, run
 
-from . import leader, model
+from . import leader, loops, model
 from .workloads import WORKLOADS
 
 COMMITS = "borealis-bench-commits"
+RIGS = {"model": model.measure, "leader": leader.measure, "loops": loops.measure}
 
 
 def positive(text: str) -> int:
@@ -51,6 +52,11 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
 
     add = commands.add_parser("leader", parents=[shared], help=leader.__doc__).add_argument
     add("--writers", type=int, choices=range(1, 33), default=16, metavar="N")
+
+    add = commands.add_parser("loops", parents=[shared], help=loops.__doc__).add_argument
+    add("--rounds", type=positive, default=3)
+    works = [*loops.STATEMENTS, "tpcb"]
+    add("--only", nargs="+", choices=works, default=works)
     return parser.parse_args(arguments)
 
 
@@ -71,11 +77,10 @@ def main(arguments: Sequence[str]) -> int:
             percent=1,
             members=args.members,
         )
-        is_model = args.command == "model"
-        system = Borealis(settings, max(args.writers) if is_model else 1)
+        system = Borealis(settings, max(args.writers) if args.command == "model" else 1)
         try:
             system.start()
-            print((model.measure if is_model else leader.measure)(system, settings, args))
+            print(RIGS[args.command](system, settings, args))
         except BenchError as error:
             print(f"scripts/bench-scaling: {error}\n{system.troubles()}", file=sys.stderr)
             return 1

@@ -153,8 +153,24 @@ void AsioStreamCore::Read(char* out, size_t n, UniqueFunction<void(Result<size_t
   }
   reading_ = true;
   read_done_ = std::move(done);
+  if (!InLoopGroup()) return StartRead({out, n});
+  deferred_read_.SetBuffer({out, n});
+  GroupMember::Current()->SendLater({shared_from_this(), &deferred_read_});
+}
+
+bool AsioStreamCore::DeferredRead::SetBuffer(std::span<char> buffer) {
+  const std::lock_guard lock(mu_);
+  return !std::exchange(buffer_, buffer).empty();
+}
+
+void AsioStreamCore::DeferredRead::Transmit() {
+  const std::lock_guard lock(mu_);
+  if (!buffer_.empty()) core_->StartRead(std::exchange(buffer_, {}));
+}
+
+void AsioStreamCore::StartRead(std::span<char> buffer) {
   socket_.async_read_some(
-      asio::buffer(out, n),
+      asio::buffer(buffer.data(), buffer.size()),
       loop_.impl().Handler([self = shared_from_this()](const asio::error_code& error, size_t got) {
         self->FinishRead(error, got);
       }));
@@ -179,6 +195,7 @@ void AsioStreamCore::FinishRead(const asio::error_code& error, size_t n) {
 // writability; its handler starts that anew.
 void AsioStreamCore::CancelRead() {
   if (!reading_) return;
+  deferred_read_.Transmit();
   asio::error_code ignored;
   socket_.cancel(ignored);
 }
@@ -337,6 +354,7 @@ void AsioStreamCore::Shut(const Status& why) {
   if (state_ == State::kClosed) return;
   state_ = State::kClosed;
   if (send_deferred_) EndDeferredSend();
+  if (deferred_read_.SetBuffer({})) reading_ = false;
   if (linger_timer_ != TimerId::kNone) loop_.Cancel(linger_timer_);
   if (silence_timer_ != TimerId::kNone) loop_.Cancel(silence_timer_);
   if (read_done_) {

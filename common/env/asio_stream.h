@@ -5,7 +5,8 @@
 // for it. The core is shared by the Stream and the handlers that are under way, so that it outlives
 // both a destroyed Stream (CloseAfterFlush) and a late handler.
 //
-// In a LoopGroup the first attempt to send is deferred, and made without the group's lock.
+// In a LoopGroup the first attempts to send and to receive are deferred, and made without the
+// group's lock.
 #pragma once
 
 #include <sys/uio.h>
@@ -49,6 +50,23 @@ class AsioStreamCore final : public DeferredSend,
  private:
   enum class State : uint8_t { kOpen, kLingering, kClosed };
 
+  class DeferredRead final : public DeferredSend {
+   public:
+    explicit DeferredRead(AsioStreamCore* core) : core_(core) {}
+    // Returns whether this withdraws a read that has not started. An empty buffer asks for none.
+    bool SetBuffer(std::span<char> buffer);
+    void PrepareSend() override {}
+    // Starts the read, unless that has happened already.
+    void Transmit() override;
+    void FinishSend() override {}
+
+   private:
+    AsioStreamCore* const core_;
+    std::mutex mu_;
+    std::span<char> buffer_;  // guarded by mu_
+  };
+
+  void StartRead(std::span<char> buffer);
   void Enqueue(Bytes data);
   void StartSending();
   // Describes the start of the queue in `parts`, and returns those that it has used.
@@ -91,6 +109,7 @@ class AsioStreamCore final : public DeferredSend,
     size_t sent = 0;
   } outgoing_;
 
+  DeferredRead deferred_read_{this};
   bool reading_ = false;  // an asynchronous read is under way
   UniqueFunction<void(Result<size_t>)> read_done_;
   UniqueFunction<void(Status)> on_close_;

@@ -15,6 +15,8 @@ namespace {
 constexpr Duration kSpinTime = std::chrono::microseconds(120);
 constexpr int kSpinsPerClockReading = 32;
 
+}  // namespace
+
 void RelaxProcessor() {
 #if defined(__x86_64__)
   __builtin_ia32_pause();
@@ -22,8 +24,6 @@ void RelaxProcessor() {
   asm volatile("yield");
 #endif
 }
-
-}  // namespace
 
 void FairMutex::Lock() {
   if (TryLock()) return;

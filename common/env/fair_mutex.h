@@ -1,4 +1,4 @@
-// The mutex of a LoopGroup, for common/env's own sources only.
+// Declares the mutex that the loops of a LoopGroup use among each other.
 #pragma once
 
 #include <atomic>
@@ -6,6 +6,9 @@
 #include <mutex>
 
 namespace borealis::env {
+
+// Belongs in each round of a busy wait.
+void RelaxProcessor();
 
 // A waiter spins first, since the mutex is held for microseconds and waking a thread takes longer.
 // One that had to sleep is served before all others, so a holder that unlocks and locks again at

@@ -11,6 +11,10 @@
 namespace borealis::env {
 namespace {
 
+// A prime, so that the samples do not fall into step with a load that repeats itself.
+constexpr uint32_t kLocksPerSample = 61;
+constexpr int kSpinsBeforeYield = 1000;
+
 thread_local GroupMember* current_member = nullptr;
 
 }  // namespace
@@ -23,6 +27,10 @@ void internal::RelockLoopGroup() {
   current_member->Retake();
 }
 
+void internal::PauseLoopGroup() {
+  current_member->PauseOthers();
+}
+
 GroupMember* GroupMember::Current() {
   return current_member;
 }
@@ -30,11 +38,12 @@ GroupMember* GroupMember::Current() {
 void GroupMember::Attach() {
   current_member = this;
   internal::in_loop_group = true;
+  internal::loop_number = number_;
 }
 
 bool GroupMember::RunTurn() {
   Shared& shared = *shared_;
-  shared.mutex.Lock();
+  Lock();
   asleep_ = false;
   signalled_.store(false, std::memory_order_relaxed);
   RunRound(handlers_);
@@ -76,12 +85,22 @@ void GroupMember::Send() {
   for (const auto& send : sending_) send->PrepareSend();
   Unlock();
   for (const auto& send : sending_) send->Transmit();
-  shared_->mutex.Lock();
+  Lock();
   for (const auto& send : sending_) send->FinishSend();
   sending_.clear();
 }
 
+void GroupMember::Lock() {
+  shared_->mutex.Lock();
+  if (--locks_until_sample_ == 0) sample_began_ = std::chrono::steady_clock::now();
+}
+
 void GroupMember::Unlock() {
+  if (locks_until_sample_ == 0) {
+    locks_until_sample_ = kLocksPerSample;
+    const std::chrono::nanoseconds held = std::chrono::steady_clock::now() - sample_began_;
+    lock_nanoseconds_.fetch_add(held.count() * kLocksPerSample, std::memory_order_relaxed);
+  }
   shared_->mutex.Unlock();
   for (GroupMember* member : to_wake_) asio::post(member->loop_.io, [] {});
   to_wake_.clear();
@@ -104,12 +123,27 @@ void GroupMember::DropTasks() {
 void GroupMember::Release() {
   left_tasks_ = HasTasks();
   internal::loop_lock_released = true;
+  runs_unlocked_.store(true, std::memory_order_relaxed);
   Unlock();
 }
 
 void GroupMember::Retake() {
-  shared_->mutex.Lock();
+  runs_unlocked_.store(false, std::memory_order_release);
+  Lock();
   internal::loop_lock_released = false;
+}
+
+// A member sets its flag only while it holds the lock, so one that is seen clear stays clear. The
+// flag's release and acquire order the fiber's accesses before the caller's, and the lock orders
+// the caller's before the fiber's next ones.
+void GroupMember::PauseOthers() {
+  for (GroupMember* const other : shared_->members) {
+    if (!other->runs_unlocked_.load(std::memory_order_acquire)) continue;
+    other->signalled_.store(true, std::memory_order_relaxed);
+    for (int64_t spins = 0; other->runs_unlocked_.load(std::memory_order_acquire); ++spins) {
+      spins < kSpinsBeforeYield ? RelaxProcessor() : std::this_thread::yield();
+    }
+  }
 }
 
 // Polling on a fiber's stack is safe, because the handlers only queue themselves.

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <utility>
@@ -12,7 +14,7 @@
 
 namespace borealis::env {
 
-// Output whose system call is made without the group's lock.
+// A system call on a socket that is made without the group's lock.
 class DeferredSend {
  public:
   virtual ~DeferredSend() = default;
@@ -30,10 +32,13 @@ class GroupMember {
     // Whoever adds a task is in a turn, and does not wait for the network while any is left.
     std::deque<Task> posted;
     std::deque<Task> turn_end;
+    std::vector<GroupMember*> members;  // constant once a loop runs
   };
 
   GroupMember(AsioLoop::Impl& loop, std::shared_ptr<Shared> shared)
-      : loop_(loop), shared_(std::move(shared)) {}
+      : loop_(loop), shared_(std::move(shared)), number_(shared_->members.size()) {
+    shared_->members.push_back(this);
+  }
 
   // Returns the member whose thread this is, or null. Any thread.
   static GroupMember* Current();
@@ -53,6 +58,12 @@ class GroupMember {
   // Sends before the turn ends. Own thread.
   void SendLater(std::shared_ptr<DeferredSend> send) { sends_.push_back(std::move(send)); }
   void DropTasks();
+  // Waits until no other member runs a fiber.
+  void PauseOthers();
+  // Returns an estimate of how long it has held the lock. Any thread.
+  std::chrono::nanoseconds lock_time() const {
+    return std::chrono::nanoseconds(lock_nanoseconds_.load(std::memory_order_relaxed));
+  }
 
   // ---- for a fiber of this member
   void Release();
@@ -64,24 +75,30 @@ class GroupMember {
   bool HasTasks() const;
   void RunPinned();
   void Send();
+  void Lock();
   void Unlock();
 
   AsioLoop::Impl& loop_;
   const std::shared_ptr<Shared> shared_;
+  const size_t number_;
 
   // Guarded by the group's lock.
   std::deque<Task> pinned_;
   bool asleep_ = false;  // it waits for the network, or is about to
 
-  // Set when another thread adds to pinned_.
+  // Set when another thread adds to pinned_, or waits in PauseOthers().
   std::atomic<bool> signalled_{false};
+  std::atomic<bool> runs_unlocked_{false};  // one of its fibers
+  std::atomic<int64_t> lock_nanoseconds_{0};
 
   // Own thread only.
   std::deque<Task> handlers_;
   std::vector<std::shared_ptr<DeferredSend>> sends_;
   std::vector<std::shared_ptr<DeferredSend>> sending_;
   std::vector<GroupMember*> to_wake_;  // once the lock is free; they could not run before
-  bool left_tasks_ = false;            // HasTasks() when the running fiber released the lock
+  uint32_t locks_until_sample_ = 1;
+  std::chrono::steady_clock::time_point sample_began_;
+  bool left_tasks_ = false;  // HasTasks() when the running fiber released the lock
 };
 
 }  // namespace borealis::env

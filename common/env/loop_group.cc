@@ -41,4 +41,12 @@ std::vector<Loop*> LoopGroup::loops() const {
   return all;
 }
 
+double LoopGroup::LockSeconds() const {
+  std::chrono::duration<double> held{};
+  for (const auto& loop : loops_) {
+    if (const GroupMember* member = loop->impl().member.get()) held += member->lock_time();
+  }
+  return held.count();
+}
+
 }  // namespace borealis::env

@@ -34,6 +34,8 @@ class LoopGroup {
 
   AsioLoop& first() { return *loops_.front(); }
   std::vector<Loop*> loops() const;
+  // Returns an estimate of how long the lock has been held, in seconds. Any thread.
+  double LockSeconds() const;
 
  private:
   std::vector<std::unique_ptr<AsioLoop>> loops_;

@@ -59,6 +59,54 @@ TEST_F(LoopGroupTest, CodeBetweenBlockingCallsIsAtomicAndFibersKeepTheirThread) 
   RunPair(body, body);
 }
 
+TEST_F(LoopGroupTest, APauseWaitsForFibersWithoutTheLockAndKeepsThemOut) {
+  std::atomic<bool> inside = false;
+  std::atomic<int> entries = 0;
+  bool done = false;  // changes only in a pause
+  RunPair(
+      [&] {
+        const ParallelScope scope;
+        for (ReleaseLoopLock(); !done; GiveWay()) {
+          inside = true;
+          ++entries;
+          std::this_thread::yield();
+          inside = false;
+        }
+      },
+      [&] {
+        for (int pauses = 0, seen = 0; pauses < 50; ++pauses) {
+          while (entries == seen) FiberYield();
+          PauseOtherLoops();
+          seen = entries;
+          EXPECT_FALSE(inside);
+          std::this_thread::yield();
+          EXPECT_EQ(entries, seen);
+        }
+        done = true;
+      });
+}
+
+TEST_F(LoopGroupTest, ASectionLeavesTheLockAsItFoundIt) {
+  int count = 0;
+  const LoopLocked<int> shared(&count);
+  const auto body = [&] {
+    const ParallelScope scope;
+    for (int i = 0; i < 10'000; ++i) {
+      const bool released = i % 2 == 0;
+      released ? ReleaseLoopLock() : HoldLoopLock();
+      {
+        const MayLockSection section;
+        ++*shared.get();
+        EXPECT_FALSE(LoopLockReleased());
+      }
+      EXPECT_EQ(LoopLockReleased(), released);
+    }
+  };
+  RunPair(body, body);
+  EXPECT_EQ(count, 20'000);
+  EXPECT_GT(group_.LockSeconds(), 0);
+}
+
 TEST_F(LoopGroupTest, FibersWithoutTheLockRunAtTheSameTime) {
   std::atomic<int> arrived = 0;
   const auto body = [&] {

@@ -31,6 +31,10 @@ class Reader {
   virtual ~Reader() = default;
   // As of `version`, none when absent. kUnavailable, kBelowHorizon.
   virtual Result<std::optional<Bytes>> Get(Version version, ByteView key) = 0;
+  // Does the same from memory alone, or returns false. Only this call needs no loop lock.
+  virtual bool GetCached(Version, ByteView /*key*/, std::optional<Bytes>* /*value*/) {
+    return false;
+  }
   // As Storage's: of the first keys, in order.
   virtual Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                              std::span<const Bytes> keys) = 0;

@@ -6,6 +6,7 @@
 #include "common/base/test_build.h"
 #include "common/base/work_context.h"
 #include "common/env/give_way.h"
+#include "common/env/loop_lock.h"
 #include "common/wire/keys.h"
 
 namespace borealis::buffer_pool {
@@ -55,21 +56,22 @@ Pool::~Pool() {
 }
 
 void Pool::UpdateMetrics() {
-  metrics_.bytes->Set(static_cast<double>(cache_.bytes()));
-  metrics_.capacity->Set(static_cast<double>(cache_.capacity()));
-  if (cache_.evictions() == evictions_counted_) return;
-  metrics_.evictions->Add(cache_.evictions() - evictions_counted_);
-  evictions_counted_ = cache_.evictions();
+  metrics_.bytes->Set(static_cast<double>(pages().bytes()));
+  metrics_.capacity->Set(static_cast<double>(pages().capacity()));
+  if (pages().evictions() == evictions_counted_) return;
+  metrics_.evictions->Add(pages().evictions() - evictions_counted_);
+  evictions_counted_ = pages().evictions();
 }
 
 void Pool::Maintain(Version oldest_snapshot) {
-  cache_.SetFloor(oldest_snapshot);
-  cache_.FoldSome(kFoldsPerMaintenance);
+  cache_->SetFloor(oldest_snapshot);
+  cache_->FoldSome(kFoldsPerMaintenance);
   UpdateMetrics();
 }
 
 void Pool::SetCapacity(size_t bytes) {
-  cache_.SetCapacity(std::min(bytes, options_.bytes_max));
+  env::AssertLoopLock();
+  cache_->SetCapacity(std::min(bytes, options_.bytes_max));
   UpdateMetrics();
 }
 
@@ -77,37 +79,48 @@ void Pool::SetCapacity(size_t bytes) {
 
 void Pool::OnApplied(const wire::StreamRequest& request) {
   if (kTestBuild && options_.ignore_large_transactions) {
-    return cache_.Apply({request.version, request.txn, request.own, request.accesses});
+    return cache_->Apply({request.version, request.txn, request.own, request.accesses});
   }
-  cache_.Apply(request);
+  cache_->Apply(request);
 }
 
 void Pool::OnAdvanced(Version /*up_to*/) {
-  cache_.FoldSome(kFoldsPerBatch);
+  cache_->FoldSome(kFoldsPerBatch);
   UpdateMetrics();
 }
 
 void Pool::OnGap(Version new_base) {
-  cache_.Reset(new_base);
+  cache_->Reset(new_base);
   UpdateMetrics();
 }
 
 // After a wait in vain no read waits until the stream has moved again.
 Status Pool::AwaitStream(Version version) {
-  const Version reached = cache_.applied();
+  const Version reached = pages().applied();
   if (stalled_at_ == reached) return Status::Ok();
   Status status = storage_->WaitForLocal(version, kStreamWait);
   if (status.code() == Code::kCancelled) return status;
-  if (!status.ok()) stalled_at_ = cache_.applied();
+  if (!status.ok()) stalled_at_ = pages().applied();
   return Status::Ok();
 }
 
 // ---- points
 
+bool Pool::GetCached(Version version, ByteView key, std::optional<Bytes>* value) {
+  if (!enabled() || !IsPoolable(key)) return false;
+  const auto cache = cache_.Lock();
+  std::optional<ByteView> held;
+  if (!cache->Get(version, key, &held)) return false;
+  *value = held;
+  metrics_.hits->Add();
+  return true;
+}
+
 Result<std::optional<Bytes>> Pool::Get(Version version, ByteView key) {
+  env::AssertLoopLock();
   if (!enabled() || !IsPoolable(key)) return members_.Get(version, key);
-  if (version > cache_.applied() && cache_.Holds(key)) RETURN_IF_ERROR(AwaitStream(version));
-  if (std::optional<ByteView> held; cache_.Get(version, key, &held)) {
+  if (version > pages().applied() && pages().Holds(key)) RETURN_IF_ERROR(AwaitStream(version));
+  if (std::optional<ByteView> held; cache_->Get(version, key, &held)) {
     metrics_.hits->Add();
     return std::optional<Bytes>(held);
   }
@@ -119,16 +132,17 @@ Result<std::optional<Bytes>> Pool::Get(Version version, ByteView key) {
 
 Result<std::vector<std::optional<Bytes>>> Pool::MultiGet(Version version,
                                                          std::span<const Bytes> keys) {
+  env::AssertLoopLock();
   if (!enabled() || keys.empty()) return members_.MultiGet(version, keys);
   if (keys.size() > 1) env::GiveWay();
-  if (version > cache_.applied() && cache_.Holds(keys[0])) RETURN_IF_ERROR(AwaitStream(version));
+  if (version > pages().applied() && pages().Holds(keys[0])) RETURN_IF_ERROR(AwaitStream(version));
   std::vector<std::optional<Bytes>> values;
   values.reserve(keys.size());
   std::vector<size_t> missing;
   for (size_t bytes = 0; values.size() < keys.size() && bytes < kValueBytesAtOnce;) {
     const Bytes& key = keys[values.size()];
     std::optional<ByteView> held;
-    if (!IsPoolable(key) || !cache_.Get(version, key, &held)) missing.push_back(values.size());
+    if (!IsPoolable(key) || !cache_->Get(version, key, &held)) missing.push_back(values.size());
     bytes += held ? held->size() : 0;
     values.emplace_back(held);
   }
@@ -158,7 +172,7 @@ Status Pool::Fetch(Version version, std::span<const Bytes> keys, const std::vect
 }
 
 void Pool::OnPointMiss(ByteView key, const std::optional<Bytes>& value) {
-  if (value && value->size() > cache_.limits().value_bytes_max) return;
+  if (value && value->size() > pages().limits().value_bytes_max) return;
   Want(wire::IndexPrefixOf(key), key, /*reverse=*/false);
 }
 
@@ -171,16 +185,17 @@ Result<ScanPage> Pool::Scan(Version version, const ScanSpec& spec) {
 }
 
 Status Pool::ScanBorrowed(Version version, const ScanSpec& spec, BorrowedPage* page) {
+  env::AssertLoopLock();
   if (!enabled() || !IsPoolable(spec.start, spec.end)) {
     return storage_->ScanBorrowed(version, spec, page);
   }
   // A long scan of the pool must let others run, and end with its fiber, as one of a member does.
   env::GiveWay();
   if (env::FiberCancelled()) return Cancelled("the scan was cancelled");
-  if (version > cache_.applied() && cache_.HoldsAny(spec.start, spec.end)) {
+  if (version > pages().applied() && pages().HoldsAny(spec.start, spec.end)) {
     RETURN_IF_ERROR(AwaitStream(version));
   }
-  if (!cache_.Scan(version, spec, page)) return ScanMissed(version, spec, page);
+  if (!cache_->Scan(version, spec, page)) return ScanMissed(version, spec, page);
   metrics_.hits->Add();
   return Status::Ok();
 }
@@ -189,23 +204,23 @@ Status Pool::ScanMissed(Version version, const ScanSpec& spec, BorrowedPage* pag
   metrics_.misses->Add();
   ScanSpec missed = spec;
   Bytes& far_end = spec.reverse ? missed.start : missed.end;
-  far_end = cache_.EndOfMiss(version, spec);
+  far_end = pages().EndOfMiss(version, spec);
   RETURN_IF_ERROR(storage_->ScanBorrowed(version, missed, page));
 
   const Bytes& near_end = spec.reverse ? spec.end : spec.start;
   size_t bytes = 0;
   for (const RowView& row : page->rows) bytes += PackedRows::BytesOf(row);
-  const size_t page_bytes = cache_.limits().page_bytes;
+  const size_t page_bytes = pages().limits().page_bytes;
   // An empty piece that ended early lies over many deleted rows, which no scan should walk again.
   if (bytes < page_bytes / 2 && !(page->more && page->rows.empty())) {
     Want(wire::IndexPrefixOf(spec.start), near_end, spec.reverse);
   } else {
-    cache_.credit().OnMiss();
+    cache_->credit().OnMiss();
     const bool repeats = scans_->Repeats(near_end, page->more ? page->resume : far_end, bytes,
-                                         cache_.capacity() / 4 * 3);
+                                         pages().capacity() / 4 * 3);
     const bool evict =
-        !cache_.HasRoomFor(bytes + page_bytes) &&
-        (repeats || (bytes <= kPagesPerRoomyLoad * page_bytes && cache_.credit().Spend()));
+        !pages().HasRoomFor(bytes + page_bytes) &&
+        (repeats || (bytes <= kPagesPerRoomyLoad * page_bytes && cache_->credit().Spend()));
     Keep(version, missed, *page, evict ? PageCache::Room::kEvict : PageCache::Room::kFreeOnly);
   }
   if (!page->more && far_end != (spec.reverse ? spec.start : spec.end)) {
@@ -220,26 +235,26 @@ void Pool::Keep(Version version, const ScanSpec& spec, const BorrowedPage& page,
   const AccountScope shared;
   if (spec.reverse) {
     const std::vector<RowView> ascending(page.rows.rbegin(), page.rows.rend());
-    cache_.Install(version, page.more ? page.resume : spec.start, spec.end, ascending, room);
+    cache_->Install(version, page.more ? page.resume : spec.start, spec.end, ascending, room);
   } else {
-    cache_.Install(version, spec.start, page.more ? page.resume : spec.end, page.rows, room);
+    cache_->Install(version, spec.start, page.more ? page.resume : spec.end, page.rows, room);
   }
   UpdateMetrics();
 }
 
 Residency Pool::ResidencyOf(ByteView start, ByteView end) const {
-  return enabled() && IsPoolable(start, end) ? cache_.ResidencyOf(start, end) : Residency();
+  return enabled() && IsPoolable(start, end) ? pages().ResidencyOf(start, end) : Residency();
 }
 
 // ---- loads
 
 bool Pool::HasRoomForLoad() const {
-  return cache_.HasRoomFor((kPagesPerRoomyLoad + 1) * cache_.limits().page_bytes);
+  return pages().HasRoomFor((kPagesPerRoomyLoad + 1) * pages().limits().page_bytes);
 }
 
 void Pool::Want(ByteView index, ByteView key, bool reverse) {
-  cache_.credit().OnMiss();
-  if (wanted_.size() >= (HasRoomForLoad() ? kWantedMax : cache_.credit().loads_affordable()))
+  cache_->credit().OnMiss();
+  if (wanted_.size() >= (HasRoomForLoad() ? kWantedMax : cache_->credit().loads_affordable()))
     return;
   wanted_.push_back({Bytes(index), Bytes(key), reverse});
   if (wanted_.size() == 1) wake_loader_.Notify();
@@ -259,7 +274,7 @@ void Pool::RunLoader() {
 // Members scan forward much faster than backward, so a load starts at the missed key. If it reaches
 // the next page, the hole was probably small, and its other part is loaded too.
 void Pool::Load(const Wanted& wanted) {
-  const std::optional<KeyRange> hole = cache_.HoleAt(wanted.index, wanted.key, wanted.reverse);
+  const std::optional<KeyRange> hole = pages().HoleAt(wanted.index, wanted.key, wanted.reverse);
   if (!hole) return;
   if (wanted.reverse) {
     LoadRange({hole->start, wanted.key, /*reverse=*/true});
@@ -270,11 +285,11 @@ void Pool::Load(const Wanted& wanted) {
 
 bool Pool::LoadRange(ScanSpec spec) {
   const bool roomy = HasRoomForLoad();
-  if (!roomy && !cache_.credit().Spend()) return false;
+  if (!roomy && !cache_->credit().Spend()) return false;
   spec.bytes_max =
-      static_cast<uint32_t>((roomy ? kPagesPerRoomyLoad : 1) * cache_.limits().page_bytes);
+      static_cast<uint32_t>((roomy ? kPagesPerRoomyLoad : 1) * pages().limits().page_bytes);
   metrics_.loads->Add();
-  const Version version = cache_.applied();
+  const Version version = pages().applied();
   BorrowedPage page;
   // No statement waits for a load. If it fails, a later miss asks for it again.
   if (!storage_->ScanBorrowed(version, spec, &page).ok()) return false;

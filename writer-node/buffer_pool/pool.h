@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "common/env/fiber.h"
+#include "common/env/latched.h"
 #include "common/obs/metrics.h"
 #include "writer-node/buffer_pool/admission.h"
 #include "writer-node/buffer_pool/buffer_pool.h"
@@ -46,6 +47,7 @@ class Pool final : public Reader, private storage_client::StreamObserver {
   size_t bytes() const { return static_cast<size_t>(metrics_.bytes->value()); }
 
   // ---- Reader
+  bool GetCached(Version version, ByteView key, std::optional<Bytes>* value) override;
   Result<std::optional<Bytes>> Get(Version version, ByteView key) override;
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
@@ -74,6 +76,7 @@ class Pool final : public Reader, private storage_client::StreamObserver {
   void OnAdvanced(Version up_to) override;
   void OnGap(Version new_base) override;
 
+  const PageCache& pages() const { return cache_.unlatched(); }
   bool enabled() const { return options_.bytes_max > 0; }
   // Waits briefly until the stream has reached `version`. Fails only if the fiber is cancelled.
   Status AwaitStream(Version version);
@@ -94,7 +97,9 @@ class Pool final : public Reader, private storage_client::StreamObserver {
   const Options options_;
   const Metrics metrics_;
   PassThrough members_;
-  PageCache cache_;
+  // GetCached() changes only the counts of use. A holder of the loop lock may therefore read all
+  // else, and keep views of rows, without the latch.
+  env::Latched<PageCache> cache_;
   const std::unique_ptr<ScanHistory> scans_ = std::make_unique<ScanHistory>();
   std::deque<Wanted> wanted_;  // the first one is being loaded
   env::FiberEvent wake_loader_;

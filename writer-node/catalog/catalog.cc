@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "common/base/work_context.h"
+#include "common/env/loop_lock.h"
 #include "writer-node/catalog/definition_fence.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/past.h"
@@ -82,6 +83,7 @@ Status Catalog::Start(const BootstrapOptions& options) {
 }
 
 Result<SnapshotPtr> Catalog::LoadAt(Version version) {
+  env::HoldLoopLock();
   std::vector<std::pair<Bytes, Bytes>> rows;
   for (TableId table : kSnapshotTables) {
     buffer_pool::ScanSpec spec;
@@ -100,6 +102,7 @@ Result<SnapshotPtr> Catalog::LoadAt(Version version) {
 }
 
 Status Catalog::Load(std::chrono::milliseconds timeout) {
+  env::HoldLoopLock();
   const AccountScope shared;
   const env::Clock& clock = env::CurrentFiberLoop().clock();
   const env::MonotonicTime deadline = clock.Monotonic() + timeout;
@@ -120,6 +123,7 @@ Status Catalog::Load(std::chrono::milliseconds timeout) {
       continue;
     }
     if (!snapshot.ok()) return snapshot.status();
+    env::PauseOtherLoops();
     published_.clear();
     published_.push_back({version, *snapshot});
     latest_ = *snapshot;
@@ -150,7 +154,9 @@ void Catalog::OnApplied(const wire::StreamRequest& request) {
     queued_.push_back(std::move(change));
   } else {
     const Status status = Apply(change);
-    if (!status.ok()) broken_ = status;
+    if (status.ok()) return;
+    env::PauseOtherLoops();
+    broken_ = status;
   }
 }
 
@@ -160,6 +166,7 @@ Status Catalog::Apply(const PendingChange& change) {
     views.emplace_back(key, value ? std::optional<ByteView>(*value) : std::nullopt);
   }
   ASSIGN_OR_RETURN(SnapshotPtr next, published_.back().snapshot->With(views));
+  env::PauseOtherLoops();
   published_.push_back({change.version, next});
   latest_ = std::move(next);
   latest_views_.clear();
@@ -167,15 +174,19 @@ Status Catalog::Apply(const PendingChange& change) {
 }
 
 void Catalog::OnAdvanced(Version up_to) {
-  if (published_.size() > 1) Trim();
+  // Trimming pauses the other loops, and a long transaction would make it do so for every batch.
+  constexpr uint64_t kBatchesPerTrim = 64;
+  if (published_.size() > 1 && (!env::InLoopGroup() || ++batches_ % kBatchesPerTrim == 0)) Trim();
 }
 
 void Catalog::Trim() {
+  env::PauseOtherLoops();
   const Version oldest = manager_->OldestSnapshot();
   while (published_.size() > 1 && published_[1].from <= oldest) published_.pop_front();
 }
 
 void Catalog::OnGap(Version new_base) {
+  env::PauseOtherLoops();
   ++gaps_;
   loaded_ = false;
   queued_.clear();
@@ -186,15 +197,24 @@ SnapshotPtr Catalog::Latest() const {
 }
 
 SnapshotPtr Catalog::LatestFor(Oid database) {
+  if (const auto known = latest_views_.find(database); known != latest_views_.end())
+    return known->second;
+  env::PauseOtherLoops();
   const AccountScope shared;
   SnapshotPtr& view = latest_views_[database];
   if (view == nullptr) view = latest_->ForDatabase(database);
   return view;
 }
 
+SnapshotPtr Catalog::ViewOf(const SnapshotPtr& snapshot, Oid database) {
+  const auto known = snapshot == latest_ ? latest_views_.find(database) : latest_views_.end();
+  return known != latest_views_.end() ? known->second : snapshot->ForDatabase(database);
+}
+
 Result<SnapshotPtr> Catalog::At(Version version) {
+  const env::MayLockSection section;
   if (!loaded_) RETURN_IF_ERROR(Load(kStreamWait));
-  if (version > manager_->storage()->local_version()) {
+  if (version > manager_->LocalVersion()) {
     RETURN_IF_ERROR(manager_->storage()->WaitForLocal(version, kStreamWait));
     if (!loaded_) RETURN_IF_ERROR(Load(kStreamWait));
   }
@@ -207,6 +227,7 @@ Result<SnapshotPtr> Catalog::At(Version version) {
 
 Result<SnapshotPtr> Catalog::ForTxn(txn::Txn* txn) {
   ASSIGN_OR_RETURN(const Version version, txn->EnsureSnapshot());
+  if (txn->reads_past() || txn->system_writes() != 0) env::HoldLoopLock();
   if (txn->reads_past()) {
     // It has no DDL of its own, so its overlay is free to keep this.
     if (txn->overlay() == nullptr) {
@@ -285,6 +306,7 @@ Status Catalog::UseCatalog(txn::Txn* txn) {
 
 Status Catalog::Autonomous(const std::function<Status(txn::Txn*)>& body,
                            std::chrono::milliseconds lock_timeout, Version* committed_at) {
+  env::AssertLoopLock();
   for (int tries = 0; tries < kAutonomousTriesMax; ++tries) {
     auto txn = manager_->Begin({});
     // The first try trusts the local version: certification proves it. Later ones take a strong
@@ -311,6 +333,7 @@ Status Catalog::Autonomous(const std::function<Status(txn::Txn*)>& body,
 }
 
 Result<uint64_t> Catalog::NewId(ByteView counter, IdRange* range) {
+  env::AssertLoopLock();
   if (range->next == range->end) {
     uint64_t first = 0;
     RETURN_IF_ERROR(Autonomous([&](txn::Txn* txn) -> Status {
@@ -339,6 +362,7 @@ Result<Oid> Catalog::NewOid() {
 }
 
 Result<int64_t> Catalog::NewRowId() {
+  const env::LockedSection locked;
   return txn::PackXactId({manager_->storage()->incarnation(), ++row_ids_});
 }
 

@@ -1,6 +1,7 @@
 // The catalog of a writer: bootstrap, the cache that the applied stream keeps exact, ids and
 // sequences. docs/design/catalog.md. Everything runs on the writer's loop; calls may block the
-// calling fiber.
+// calling fiber. Snapshots may be asked for without the loop lock: what leads to them changes only
+// while the other loops are paused.
 #pragma once
 
 #include <deque>
@@ -54,6 +55,8 @@ class Catalog : public storage_client::StreamObserver {
   SnapshotPtr Latest() const;
   // Returns Latest() as seen from a database. The view is kept until the catalog changes.
   SnapshotPtr LatestFor(Oid database);
+  // Returns snapshot->ForDatabase(), mostly without taking the loop lock.
+  SnapshotPtr ViewOf(const SnapshotPtr& snapshot, Oid database);
   // The catalog a statement of the transaction sees: at its snapshot (taken now if need be), with
   // the transaction's own uncommitted DDL. Waits for the stream to reach the snapshot. Compare
   // pointers to see whether it is the same.
@@ -155,6 +158,7 @@ class Catalog : public storage_client::StreamObserver {
   std::map<Oid, SnapshotPtr> latest_views_;  // by database
   bool loaded_ = false;
   bool loading_ = false;
+  uint64_t batches_ = 0;
   uint64_t gaps_ = 0;  // OnGap calls, so that a load knows it was overtaken
   Status broken_;      // a row of the stream did not decode
   IdRange table_ids_;

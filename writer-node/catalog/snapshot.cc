@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/partition_map.h"
 #include "writer-node/catalog/snapshot_contents.h"
@@ -37,6 +38,7 @@ TableId IdByName(const DatabaseContents& contents, std::string_view schema, std:
 }
 
 SnapshotPtr ViewOf(const std::shared_ptr<const ClusterContents>& cluster, Oid database) {
+  const env::LockedSection locked;
   std::weak_ptr<const CatalogSnapshot>& slot = cluster->views[database];
   SnapshotPtr view = slot.lock();
   if (view == nullptr) {
@@ -198,6 +200,7 @@ std::vector<InboundForeignKey> CatalogSnapshot::ForeignKeysTo(TableId table) con
 
 std::shared_ptr<const PartitionMap> CatalogSnapshot::PartitionsOf(
     const TableDescriptor& table) const {
+  const env::LockedSection locked;
   std::shared_ptr<const PartitionMap>& map = cluster_->partition_maps[table.id];
   if (map == nullptr) map = std::make_shared<const PartitionMap>(*this, table);
   return map;
@@ -244,6 +247,7 @@ bool CatalogSnapshot::Concerns(ByteView key) {
 
 Result<SnapshotPtr> CatalogSnapshot::With(const std::vector<Change>& changes,
                                           const Present* present) const {
+  env::AssertLoopLock();
   static std::atomic<uint64_t> last_number{0};
   auto next = std::make_shared<ClusterContents>(*cluster_);
   next->number = ++last_number;

@@ -97,15 +97,19 @@ struct Execution::Impl {
     txn::Txn& txn = state.txn();
     savepoint = txn.SetSavepoint();
     shortcut = ShortcutFor(*plan, state.context);
-    if (plan->read_only) return txn.BeginStatement({.shortcut = shortcut});
+    const bool begun = state.context.begun;
+    if (plan->read_only) return txn.BeginStatement({.shortcut = shortcut, .keeps_cancel = begun});
+    // A commit between its read and its lock would make an optimistic transaction fail.
+    if (!txn.waits()) env::HoldLoopLock();
     // A local start certifies what was read, so FOR KEY SHARE would lose to any update.
     const bool locks_only = txn.waits() && plan->command == planner::CommandKind::kSelect;
     start_local =
         state.context.auto_commit && plan->point_access_only && AnswerTells() && !locks_only;
     txn.BeginStatement({.start_local = start_local,
                         .shortcut = shortcut,
-                        .begun = state.context.begun,
-                        .confirms = plan->visible > 0});
+                        .begun = begun,
+                        .confirms = plan->visible > 0,
+                        .keeps_cancel = begun});
     if (state.context.auto_commit)
       txn.ShareCommit(state.context.may_share_commit && MayShareCommit(*plan));
     // A value that was drawn before a wait must not be used after it.
@@ -239,6 +243,7 @@ struct Execution::Impl {
   // Gets a turn ready to run functions and triggers. It takes back the notices of the turn before.
   SqlStatus PrepareForEffects() {
     if (!plan->code.runs && !plan->acts) return {};
+    const env::LockedSection locked;
     CodeHost* code = state.context.code;
     if (code == nullptr) {
       return plan->code.runs ? sql::FeatureNotSupported("running a function or trigger here")
@@ -297,9 +302,7 @@ struct Execution::Impl {
 };
 
 Execution::Execution(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-Execution::~Execution() {
-  env::HoldLoopLock();
-}
+Execution::~Execution() = default;
 
 SqlResult<std::unique_ptr<Execution>> Execution::Start(planner::PlanRef plan,
                                                        const ExecContext& context) {

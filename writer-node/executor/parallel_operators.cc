@@ -9,11 +9,12 @@
 namespace borealis::executor {
 namespace {
 
-// These reach shared data only through ExecState::txn(), Build() and the session, which take the
-// lock. They keep no reference to the transaction over a call that may release it: CheckCancel(),
-// a child's methods, and the evaluation of an expression.
-bool MayRunWithoutLock(planner::NodeKind kind) {
+// These reach shared data only through the transaction, the catalog, Build() and the session, which
+// take the lock where they need it.
+bool MayRunWithoutLock(const ExecState& state, planner::NodeKind kind) {
   using enum planner::NodeKind;
+  if (kind == kInsert || kind == kUpdate || kind == kDelete || kind == kLockRows)
+    return state.txn().waits() && !state.plan.code.runs;
   constexpr planner::NodeKind kAudited[] = {
       kResult,       kValues,     kTableScan,   kIndexScan, kPointGet,      kFamilyScan,
       kFunctionScan, kProjectSet, kFilter,      kProject,   kLimit,         kDistinct,
@@ -28,7 +29,9 @@ class LockBoundaryOp final : public Operator {
  public:
   LockBoundaryOp(ExecState* state, OperatorPtr inner, bool parallel)
       : state_(state), inner_(std::move(inner)), parallel_(parallel) {}
-  ~LockBoundaryOp() override { env::HoldLoopLock(); }
+  ~LockBoundaryOp() override {
+    if (!parallel_) env::HoldLoopLock();
+  }
 
   SqlStatus Open() override {
     return Run([this] { return inner_->Open(); });
@@ -66,8 +69,9 @@ class LockBoundaryOp final : public Operator {
 // plan of a WITH item may be, ExecState::parallel is false and it keeps the lock.
 OperatorPtr BuildForLoopGroup(ExecState* state, const planner::PlanNode& node,
                               OperatorBuilder build) {
-  env::HoldLoopLock();
-  const bool parallel = MayRunWithoutLock(node.kind);
+  NoteSharedData();
+  const bool parallel = MayRunWithoutLock(*state, node.kind);
+  if (!parallel) env::HoldLoopLock();
   const bool outer = std::exchange(state->parallel, parallel);
   OperatorPtr built = build(state, node);
   state->parallel = outer;

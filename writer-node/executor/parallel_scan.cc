@@ -133,6 +133,7 @@ SqlResult<std::unique_ptr<ParallelScan>> ParallelScan::Start(const ScanRequest& 
 
 SqlResult<std::vector<MemberId>> ParallelScan::ChooseMembers(const planner::TableAccess& access,
                                                              const std::vector<KeyRange>& ranges) {
+  env::HoldLoopLock();
   if (forced_) return client_->Workers();
   const Pooled pooled = PooledOf(state_->txn(), access.scanned_rows, ranges);
   const bool beats_pool = made_.returned_rows <= access.scanned_rows * kReturnedShareMax ||
@@ -155,7 +156,6 @@ SqlResult<std::vector<MemberId>> ParallelScan::ChooseMembers(const planner::Tabl
 }
 
 SqlResult<bool> ParallelScan::Next(ScanPart* part) {
-  env::HoldLoopLock();
   for (;;) {
     env::HoldLoopLock();  // other fibers fill the inbox
     for (Answer& answer : std::exchange(inbox_->answers, {})) Accept(std::move(answer));

@@ -20,9 +20,7 @@ ExecState::ExecState(const planner::Plan& p, const ExecContext& c) : plan(p), co
   ctes_.resize(plan.ctes.size());
 }
 
-ExecState::~ExecState() {
-  if (present_txn_ != nullptr) env::HoldLoopLock();
-}
+ExecState::~ExecState() = default;
 
 void ExecState::ResetForTurn() {
   for (auto& subplan : subplans_) subplan = nullptr;

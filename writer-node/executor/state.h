@@ -110,7 +110,7 @@ class ExecState : public sql::SubplanRunner {
   bool allows_batches() const { return !plan.calls_volatile && !plan.code.runs; }
 
   txn::Txn& txn() const {
-    env::HoldLoopLock();
+    NoteSharedData();
     return *context.txn;
   }
   // The table's codec, made at first use; lives as long as the execution.
@@ -139,7 +139,7 @@ class ExecState : public sql::SubplanRunner {
   SqlStatus CheckCancelNow();
   // A transaction's failure as the client sees it.
   SqlStatus TxnError(const Status& status) const {
-    env::HoldLoopLock();
+    NoteSharedData();
     if (status.ok()) return {};
     return FromTxn(
         status, *context.txn, context.snapshot.get(),

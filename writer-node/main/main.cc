@@ -95,6 +95,9 @@ Status Run(const Flags& flags, obs::LogSink& sink) {
   obs::RegisterProcessMetrics(metrics);
   env::LoopGroup loops("writer", flags.loops);
   env::AsioLoop& loop = loops.first();
+  metrics.AddCallback("borealis_writer_loop_lock_seconds",
+                      "Time for which the loops have held their common lock, from samples.", {},
+                      [&loops] { return loops.LockSeconds(); });
   const auto network = env::MakeAsioNetwork(loop);
   fault::Injector faults(flags.chaos_enabled, flags.storage.cluster, *network, /*has_disk=*/false);
   tls::Program tls(faults.network(), flags.tls, metrics, logger.Component("tls"));

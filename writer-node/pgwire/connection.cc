@@ -65,6 +65,7 @@ Status Connection::Fill(size_t n) {
       std::memmove(in_.data(), in_.data() + position_, filled_);
       position_ = 0;
     }
+    env::HoldLoopLock();
     if (interrupted_ || ending_) return Cancelled("the read was interrupted");
     // By a write that failed, say: to read from it answers like an interrupt.
     if (stream_->closed()) return Unavailable("connection to client lost");
@@ -99,6 +100,7 @@ Status Connection::Fill(size_t n) {
 }
 
 void Connection::InterruptRead() {
+  env::PauseOtherLoops();
   interrupted_ = true;
   if (reading_) stream_->CancelRead();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/env/loop_lock.h"
 
 namespace borealis::session {
 namespace {
@@ -118,6 +119,8 @@ void AdvisoryLocks::UnlockAll(bool wait) {
 }
 
 void AdvisoryLocks::RollbackTo(Mark mark) {
+  if (of_transaction_.size() <= mark) return;
+  env::HoldLoopLock();
   std::vector<TxnId> free;
   while (of_transaction_.size() > mark) {
     const auto held = held_.find(of_transaction_.back());

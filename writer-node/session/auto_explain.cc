@@ -122,6 +122,7 @@ std::unique_ptr<WatchedExecution> AutoExplain::Watch(bool nested) {
   const Settings& settings = session_.settings;
   if (settings.Int(SettingId::kExplainMinDuration) < 0) return nullptr;
   if ((nested && !settings.Bool(SettingId::kExplainNested)) || !IsSampled()) return nullptr;
+  const env::LockedSection locked;
   return std::make_unique<WatchedExecution>(&session_, !nested || MaySeeNestedPlan(session_));
 }
 

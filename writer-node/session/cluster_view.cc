@@ -33,11 +33,11 @@ ClusterView::ClusterView(SessionManager* sessions, storage_client::Peers* peers)
       {Topic::kPidSlot, [this](ByteView) { return PackOne(PeerNumber{pid_slot_}); }},
       {Topic::kSessions, [this](ByteView question) { return AnswerSessions(question); }},
       {Topic::kSignal, [this](ByteView question) { return AnswerSignal(question); }},
-      {Topic::kStatements, [this](ByteView) { return PackRecords(statements_.Rows()); }},
+      {Topic::kStatements, [this](ByteView) { return PackRecords(statements_->Rows()); }},
       {Topic::kResetStatements,
        [this](ByteView question) {
          if (const auto filter = UnpackQuestion<StatementFilter>(question)) {
-           statements_.Reset(*filter);
+           statements_->Reset(*filter);
          }
          return Bytes();
        }},

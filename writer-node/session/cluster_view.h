@@ -11,6 +11,7 @@
 #include <tuple>
 #include <vector>
 
+#include "common/env/latched.h"
 #include "writer-node/catalog/virtual_tables.h"
 #include "writer-node/session/statement_statistics.h"
 #include "writer-node/storage_client/peers.h"
@@ -73,7 +74,7 @@ class ClusterView {
   Result<std::vector<catalog::SlotUserRow>> SlotUsers();
 
   // ---- this writer's part of the above
-  StatementStatistics& local_statements() { return statements_; }
+  env::Latched<StatementStatistics>& local_statements() { return statements_; }
   std::map<std::string, ExportedSnapshot, std::less<>>& local_snapshots() { return snapshots_; }
   // Returns a row that is listed for as long as it lives.
   std::shared_ptr<catalog::IndexBuildRow> ShowIndexBuild(int32_t pid, catalog::Oid role);
@@ -95,7 +96,7 @@ class ClusterView {
   storage_client::Peers* const peers_;
   std::map<Topic, storage_client::Peers::Handler> handlers_;
   int32_t pid_slot_ = 0;
-  StatementStatistics statements_;
+  env::Latched<StatementStatistics> statements_;
   std::map<std::string, ExportedSnapshot, std::less<>> snapshots_;
   std::list<catalog::IndexBuildRow> index_builds_;
   std::list<std::pair<env::TimerId, std::unique_ptr<txn::Txn>>> holders_;

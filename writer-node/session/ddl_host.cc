@@ -3,6 +3,7 @@
 #include <tuple>
 #include <utility>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/cluster_view.h"
 #include "writer-node/session/code/code_session.h"
@@ -73,6 +74,7 @@ std::shared_ptr<catalog::IndexBuildRow> DdlHost::ShowIndexBuild() {
 sql::SqlStatus DdlHost::BeforeCommit() {
   // A transaction that has written nothing has neither filled nor created such a table.
   if (!has_on_commit_actions_ || !txn()->has_writes()) return {};
+  env::HoldLoopLock();
   if (executor::HasDeferredChecks(txn())) {
     SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
     SQL_RETURN_IF_ERROR(

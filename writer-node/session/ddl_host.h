@@ -42,6 +42,7 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
   std::shared_ptr<catalog::IndexBuildRow> ShowIndexBuild() override;
   bool WriterIsStopping() override { return context_.manager().draining(); }
 
+  bool needs_loop_lock() const override { return false; }
   sql::SqlStatus BeforeCommit() override;
   sql::SqlStatus OnDiscardTemporary() override;
   void OnSessionEnd() override;

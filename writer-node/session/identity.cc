@@ -1,6 +1,7 @@
 // Applies the current role to statements: the schemas that they search, and their privileges.
 #include <algorithm>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/access/plan_privileges.h"
 #include "writer-node/session/ddl.h"
@@ -14,6 +15,7 @@ const PlanScope& Session::ScopeFor(const catalog::CatalogSnapshot& snapshot) {
     scope_.enable = settings_.plan_switches();
     return scope_;
   }
+  env::HoldLoopLock();
   scope_catalog_ = snapshot.number();
   scope_path_ = path;
   scope_ = {client_.database_oid, current_role(), {}, ""};
@@ -40,6 +42,7 @@ const PlanScope& Session::ScopeFor(const catalog::CatalogSnapshot& snapshot) {
 
 sql::SqlStatus Session::CheckPrivileges(const planner::Plan& plan,
                                         const catalog::CatalogSnapshot& snapshot) {
+  env::HoldLoopLock();
   SQL_RETURN_IF_ERROR(CheckPlanPrivileges(plan, snapshot, rights(), services_.txns));
   sequences_.NoteWrittenTables(plan);
   return {};
@@ -54,6 +57,7 @@ sql::SqlStatus Session::CheckQueryPrivileges(Query* query, const planner::Plan& 
   // Another session may have planned the query again while this one waited.
   const bool shared = query->plan.get() == &plan;
   if (!shared || query->memo.allowed_for != asked) {
+    env::HoldLoopLock();
     SQL_RETURN_IF_ERROR(CheckPlanPrivileges(plan, snapshot, rights(), services_.txns));
     if (shared) query->memo.allowed_for = asked;
   }

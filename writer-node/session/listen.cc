@@ -18,6 +18,7 @@ Notifications* FindNotifications(const TransactionBlock& block) {
 Notifications& Session::notifications() {
   if (notifications_ != nullptr) return *notifications_;
   const auto wake = [this] {
+    env::PauseOtherLoops();
     if (!notifications_->Failure().ok()) return Terminate();
     if (waiting_ && block_.state() == IdleState() && !in_extended_) connection_.InterruptRead();
   };
@@ -74,6 +75,7 @@ double SessionFunctions::NotificationQueueUsage() {
 // before, its own included.
 void Session::DeliverNotifications(bool catch_up) {
   if (notifications_ == nullptr || block_.state() != IdleState() || in_extended_) return;
+  env::HoldLoopLock();  // until the next read waits, so that no notification is missed
   if (catch_up) notifications_->CatchUp();
   const sql::Encoding& encoding = settings_.client_encoding();
   // Sending may wait while more arrive. Nothing waits after the queue was seen empty.

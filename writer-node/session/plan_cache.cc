@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "common/base/work_context.h"
+#include "common/env/loop_lock.h"
 #include "writer-node/binder/binder.h"
 #include "writer-node/parser/ast_code.h"
 #include "writer-node/planner/planner.h"
@@ -117,6 +118,7 @@ sql::SqlResult<std::unique_ptr<binder::Statement>> BindQuery(const Query& query,
                                                              const catalog::SnapshotPtr& catalog,
                                                              const PlanScope& scope,
                                                              const binder::LockRelations& lock) {
+  env::HoldLoopLock();
   binder::BindOptions options = MakeBindOptions(catalog, scope, query.text);
   options.param_types = query.given_types;
   options.variables = query.variables;
@@ -223,6 +225,7 @@ sql::SqlResult<planner::PlanRef> PlanFor(Query* query, const catalog::SnapshotPt
                                          const PlanScope& scope,
                                          const binder::LockRelations& lock) {
   const auto stands = [&] {
+    env::HoldLoopLock();
     return PlanStands(*query->plan, *catalog) && !HasShadowedTable(*query->plan, *catalog, scope) &&
            query->planned_statistics == StatisticsOf(*query->plan, *catalog);
   };
@@ -321,6 +324,7 @@ void PlanCache::Evict(std::list<Entry>::iterator entry) {
 
 // The caller holds a reference to the query, so it outlives its entry.
 void PlanCache::SetPlanBytes(Query* query, size_t bytes, size_t bytes_max) {
+  bytes_max /= loops_;
   plan_bytes_ += bytes - std::exchange(query->shared_plan_bytes, bytes);
   if (bytes > bytes_max / 4) {
     Evict(

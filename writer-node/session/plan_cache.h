@@ -1,10 +1,10 @@
-// Parsed and planned statements, shared by the sessions of a writer.
+// Parsed and planned statements, shared by the sessions of one loop.
 //
 // A Query is one statement of some text. Its plan is made at first use, and again whenever the
 // catalog has changed so that the plan no longer stands: a table it was made for is gone or defined
 // otherwise, a name means something else, or the search path or a switch differs. The cache finds
-// Queries by text, parameter types and PlanScope, least recently used out first. Writer's loop
-// only.
+// Queries by text, parameter types and PlanScope, least recently used out first. A cache and its
+// Queries stay on their loop's thread, and need no lock.
 #pragma once
 
 #include <cstdint>
@@ -154,7 +154,9 @@ class PlanCache {
   // Longer texts are planned but not kept: bulk INSERTs would take too much memory.
   static constexpr size_t kTextBytesMax = size_t{16} << 10;
 
-  explicit PlanCache(size_t entries_max) : entries_max_(entries_max) {}
+  // The caches of so many `loops` divide the memory for plans.
+  explicit PlanCache(size_t entries_max, size_t loops = 1)
+      : entries_max_(entries_max), loops_(loops) {}
   ~PlanCache() { Clear(); }
   PlanCache(const PlanCache&) = delete;
   PlanCache& operator=(const PlanCache&) = delete;
@@ -180,6 +182,7 @@ class PlanCache {
   void Evict(std::list<Entry>::iterator entry);
 
   const size_t entries_max_;
+  const size_t loops_;
   size_t plan_bytes_ = 0;    // of all entries
   std::list<Entry> recent_;  // most recently used first
   std::unordered_map<std::string, std::list<Entry>::iterator> entries_;

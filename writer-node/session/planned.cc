@@ -32,17 +32,21 @@ sql::IoContext Session::Io() {
 }
 
 catalog::SnapshotPtr Session::LatestCatalog() {
-  env::HoldLoopLock();
+  NoteSharedData();
   return services_.catalog->LatestFor(client_.database_oid);
 }
 
 sql::SqlResult<catalog::SnapshotPtr> Session::ExactCatalog() {
   env::HoldLoopLock();
+  return CatalogAtSnapshot();
+}
+
+sql::SqlResult<catalog::SnapshotPtr> Session::CatalogAtSnapshot() {
   Result<catalog::SnapshotPtr> snapshot = services_.catalog->ForTxn(block_.txn());
   if (!snapshot.ok()) {
     return executor::FromTxn(snapshot.status(), *block_.txn(), statement_catalog_.get());
   }
-  statement_catalog_ = (*snapshot)->ForDatabase(client_.database_oid);
+  statement_catalog_ = services_.catalog->ViewOf(*snapshot, client_.database_oid);
   if (statement_catalog_->database_exists()) return statement_catalog_;
   // Another writer has dropped it, and could not end this session.
   statement_.MakeFatal();
@@ -59,7 +63,7 @@ sql::SqlStatus Session::RecordCatalogRead() {
 sql::SqlResult<catalog::SnapshotPtr> Session::FreshCatalog() {
   // In read committed the transaction's snapshot is that of the statement before.
   const bool own = block_.has_ddl() || block_.isolation() != txn::Isolation::kReadCommitted;
-  return block_.txn() != nullptr && own ? ExactCatalog() : StrongCatalog();
+  return block_.txn() != nullptr && own ? CatalogAtSnapshot() : StrongCatalog();
 }
 
 sql::SqlResult<catalog::SnapshotPtr> Session::StrongCatalog() {
@@ -86,6 +90,7 @@ sql::SqlResult<planner::PlanRef> Session::PlanForDescribe(
   };
   HistorySession::FollowSetting(*this);
   if (block_.txn() == nullptr && !settings_.Text(SettingId::kAsOf).empty()) {
+    env::HoldLoopLock();
     SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr past,
                          Hooks<HistorySession>().CatalogAtSetting(client_.database_oid));
     return plan_for(past, kWithoutLocks);

@@ -1,5 +1,6 @@
 #include "writer-node/session/portal_planner.h"
 
+#include "common/env/loop_lock.h"
 #include "common/sql/sqlstate.h"
 #include "writer-node/planner/explain.h"
 #include "writer-node/session/access/plan_privileges.h"
@@ -42,7 +43,7 @@ sql::SqlStatus Session::PortalPlanner::Begin() {
 }
 
 sql::SqlStatus Session::PortalPlanner::UseExactCatalog() {
-  SQL_ASSIGN_OR_RETURN(catalog_, session_.ExactCatalog());
+  SQL_ASSIGN_OR_RETURN(catalog_, session_.CatalogAtSnapshot());
   exact_ = true;
   catalog_at_ = txn_.snapshot();
   return {};
@@ -66,6 +67,7 @@ bool Session::PortalPlanner::NeedsExactCatalog(const planner::Plan& plan) const 
 }
 
 sql::SqlResult<planner::PlanRef> Session::PortalPlanner::TryPlan() {
+  const env::MayLockSection section;
   const Query* const asked = portal_.query.get();
   RelationLocker locker(&txn_, session_.services_.catalog, catalog_.get(), catalog_at_,
                         /*may_renew=*/!txn_.has_snapshot() || txn_.owns_snapshot());
@@ -94,6 +96,7 @@ sql::SqlResult<planner::PlanRef> Session::PortalPlanner::TryPlan() {
 }
 
 sql::SqlStatus Session::PortalPlanner::PlanForValues() {
+  const env::MayLockSection section;
   planner::Profile* const profile = portal_.profile;
   if (profile != nullptr) profile->planning_us -= session_.statement_.Elapsed().count();
   const PlanRequest request{*portal_.query,
@@ -121,6 +124,7 @@ sql::SqlResult<executor::PlanSource::Choice> Session::PortalPlanner::Choose() {
   if (portal_.result_types && !HasResultTypes(*plan_, *portal_.result_types))
     return ResultTypesChanged();
   SQL_RETURN_IF_ERROR(PlanForValues());
+  if (plan_->code.runs || plan_->reads_virtual_tables) env::HoldLoopLock();
   // A cancel that came while the catalog was awaited: the statement's begin would forget it.
   SQL_RETURN_IF_ERROR(session_.statement_.CancelStatus());
   session_.statement_catalog_ = catalog_;
@@ -138,6 +142,7 @@ sql::SqlResult<executor::PlanSource::Choice> Session::PortalPlanner::Choose() {
 }
 
 bool Session::PortalPlanner::Stands(const catalog::CatalogSnapshot& catalog) {
+  env::HoldLoopLock();
   const PlanScope planned = session_.ScopeFor(*catalog_);
   return planned == session_.ScopeFor(catalog) && PlanStands(*plan_, catalog) &&
          !HasShadowedTable(*plan_, catalog, planned) &&
@@ -157,7 +162,7 @@ sql::SqlResult<bool> Session::PortalPlanner::IsOutdated(const SqlStatus& outcome
                              : RestsOnCatalog(*plan_, *catalog_) && !no_quorum && moved;
   if (!unchecked && !known_outdated) return false;
   if (known_outdated) txn_.AdvanceSnapshot();
-  const SqlResult<catalog::SnapshotPtr> now = session_.ExactCatalog();
+  const SqlResult<catalog::SnapshotPtr> now = session_.CatalogAtSnapshot();
   if (!now.ok()) return outcome.ok() ? SqlResult<bool>(now.status()) : false;
   if (*now == catalog_ || (!known_outdated && Stands(**now))) return false;
   catalog_ = *now;

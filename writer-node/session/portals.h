@@ -139,6 +139,7 @@ class Portals final : public TransactionHooks {
   // Returns the rows of pg_cursors.
   std::vector<catalog::CursorRow> Rows() const;
 
+  bool needs_loop_lock() const override { return false; }
   void AfterTransaction(bool committed) override;
   void OnRelease(size_t savepoint) override;
   void OnRollbackTo(size_t savepoint) override;

@@ -39,8 +39,8 @@ void QueryActivity::CountStatement(Query& query, std::string_view literal_text, 
   last_query_id_ = query.normalized->id;
   const std::chrono::duration<double, std::milli> took = statement_.Elapsed();
   const int64_t rows = std::atoll(outcome.tag.c_str() + (outcome.tag.rfind(' ') + 1));
-  manager_.cluster().local_statements().Record(role, client_.database_oid, *query.normalized,
-                                               took.count(), rows);
+  manager_.cluster().local_statements()->Record(role, client_.database_oid, *query.normalized,
+                                                took.count(), rows);
 }
 
 // Constants and parameters are left out: they may be passwords or personal data, and logs are read

@@ -1,5 +1,6 @@
 #include "writer-node/session/running_statement.h"
 
+#include "common/env/loop_lock.h"
 #include "common/sql/sqlstate.h"
 
 namespace borealis::session {
@@ -18,7 +19,9 @@ void RunningStatement::Begin(std::chrono::milliseconds timeout) {
   started_ = state_changed_ = loop_.clock().Wall();
   began_ = loop_.clock().Monotonic();
   if (timeout.count() == 0) return;
+  const env::LockedSection locked;
   timer_ = loop_.RunAfter(timeout, [this] {
+    env::PauseOtherLoops();
     timer_ = env::TimerId::kNone;
     Interrupt(Reason::kTimeout);
   });
@@ -36,6 +39,7 @@ env::Duration RunningStatement::End() {
 
 // The first reason counts, but termination overrides the others.
 void RunningStatement::Interrupt(Reason reason) {
+  env::PauseOtherLoops();
   if (!running_ || (cancelled() && reason != Reason::kTerminate)) return;
   reason_ = reason;
   event_.NotifyAll();
@@ -43,6 +47,7 @@ void RunningStatement::Interrupt(Reason reason) {
 }
 
 void RunningStatement::Terminate() {
+  env::PauseOtherLoops();
   terminating_ = true;
   Interrupt(Reason::kTerminate);
 }
@@ -74,6 +79,7 @@ sql::SqlStatus RunningStatement::Explain(sql::SqlStatus status) const {
 
 sql::SqlStatus RunningStatement::RunInterruptible(const std::function<void()>& call,
                                                   std::chrono::milliseconds lock_timeout) {
+  env::AssertLoopLock();
   const env::MonotonicTime end = loop_.clock().Monotonic() + lock_timeout;
   bool done = false;
   env::FiberGroup fibers(loop_);

@@ -19,7 +19,8 @@ inline int64_t SqlMicros(env::WallTime time) {
 }
 
 // Stands for each of the client's statements in turn. Used by the session's fiber; other fibers may
-// call Cancel() and Terminate(). Only CancelStatus() may be called without the loop lock.
+// call Cancel() and Terminate(). Whoever waits for event() must hold the loop lock from its
+// last check for a cancellation on.
 class RunningStatement {
  public:
   // Borrows the loop and the block, whose transaction it wakes from waits for locks.

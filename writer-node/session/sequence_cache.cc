@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/env/loop_lock.h"
+
 namespace borealis::session {
 namespace {
 
@@ -16,6 +18,7 @@ constexpr env::Duration kBatchTimeMax = std::chrono::milliseconds(100);
 }  // namespace
 
 Result<int64_t> SequenceCache::Next(txn::Txn* txn, const catalog::SequenceDescriptor& sequence) {
+  env::AssertLoopLock();
   const bool cached = sequence.cache > 1;
   Held& held = (cached ? of_session_ : of_statement_)[sequence.id];
   if (held.epoch != sequence.epoch) held = {};
@@ -39,7 +42,9 @@ Result<int64_t> SequenceCache::Next(txn::Txn* txn, const catalog::SequenceDescri
 void SequenceCache::EndStatement() {
   if (of_statement_.empty()) return;
   for (const auto& [id, held] : std::exchange(of_statement_, {})) {
-    if (held.run.count > 0) catalog_->ReturnValues(id, held.run);
+    if (held.run.count == 0) continue;
+    const env::LockedSection locked;
+    catalog_->ReturnValues(id, held.run);
   }
 }
 

@@ -1,5 +1,6 @@
 #include "writer-node/session/server_defaults.h"
 
+#include "common/env/loop_lock.h"
 #include "writer-node/session/settings.h"
 
 namespace borealis::session {
@@ -21,6 +22,7 @@ Status CheckServerDefaults(const ServerDefaults& defaults) {
 
 void Settings::UseDefaults(const std::shared_ptr<const ServerDefaults>& defaults) {
   if (defaults == defaults_ || !undo_.empty()) return;
+  env::HoldLoopLock();
   defaults_ = defaults;
   // A fresh object resolves the names and values, and has the built-in default of all others.
   Settings fresh;

@@ -3,6 +3,7 @@
 #include <tuple>
 
 #include "common/env/crash.h"
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/deferred.h"
 #include "writer-node/session/audit/session_log.h"
 #include "writer-node/session/client_text.h"
@@ -23,9 +24,12 @@ class Session::CommitHooks final : public TransactionHooks {
  public:
   explicit CommitHooks(Session* session) : session_(session) {}
 
+  bool needs_loop_lock() const override { return false; }
+
   sql::SqlStatus BeforeCommit() override {
     if (session_->block_.txn()->has_writes()) commit_began_ = Now();
     if (!executor::HasDeferredChecks(session_->block_.txn())) return {};
+    env::HoldLoopLock();
     SetLockTimeouts(session_->settings_, session_->block_.txn());
     return executor::CheckDeferredConstraints(
         session_->MakeExecContext(session_->StatementCatalog(), nullptr, false));
@@ -93,6 +97,7 @@ void Session::Run() {
 void Session::Serve() {
   settings_.set_superuser_check([this] { return role_.IsSuperuser(); });
   work_.Begin(client_);
+  const env::ParallelScope scope;
   while (!output_.closed()) {
     env::CurrentCrashNote()->SetIdle();
     if (!BeforeRead()) return;
@@ -105,6 +110,7 @@ void Session::Serve() {
       if (!OnReadFailure(message.status())) return;
       continue;
     }
+    if (!client_.replication) env::ReleaseLoopLock();
     if (block_.state() == IdleState()) settings_.UseDefaults(manager_->defaults());
     if (!HandleMessage(*message)) return;
   }
@@ -147,6 +153,7 @@ bool Session::BeforeRead() {
 
 // True: go on reading.
 bool Session::OnReadFailure(const Status& status) {
+  env::HoldLoopLock();
   switch (status.code()) {
     case Code::kCancelled:
       if (env::FiberCancelled()) statement_.Terminate();
@@ -215,6 +222,7 @@ bool Session::HandleMessage(const pgwire::Message& message) {
 
 void Session::ReadyForQuery() {
   block_.DropEarlyTxn();
+  env::HoldLoopLock();
   SendLockReleases(services_);
   DeliverNotifications(/*catch_up=*/true);
   output_.ReportSettings();
@@ -225,6 +233,7 @@ void Session::ReadyForQuery() {
 }
 
 void Session::ReportError(const SqlStatus& status) {
+  env::HoldLoopLock();
   manager_->metrics().errors.Add();
   if (status.sqlstate() == "40001") manager_->metrics().conflicts.Add();
   if (status.sqlstate().starts_with("XX")) {
@@ -241,11 +250,13 @@ void Session::ReportError(const SqlStatus& status) {
 // ------------------------------------------------------------------------------ from other fibers
 
 void Session::Drain() {
+  env::PauseOtherLoops();
   drain_ = true;
   if (waiting_ && block_.state() == IdleState() && !in_extended_) connection_.InterruptRead();
 }
 
 void Session::Terminate() {
+  env::PauseOtherLoops();
   if (pooled_ != nullptr && manager_->draining()) pooled_->Leave();
   statement_.Terminate();
   connection_.InterruptAll();

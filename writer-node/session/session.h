@@ -32,7 +32,7 @@ class Session final : private StatementRunner {
   // The whole life, in the session's fiber; returns when the connection is closed.
   void Run();
 
-  // ---- from other fibers of the loop
+  // ---- from other fibers; these pause the other loops where they have to
   void CancelStatement() { statement_.Cancel(); }  // 57014
   void Drain();      // end with 57P01 as soon as no transaction is open
   void Terminate();  // end with 57P01 now
@@ -161,6 +161,8 @@ class Session final : private StatementRunner {
   catalog::SnapshotPtr LatestCatalog() override;
   // At the transaction's snapshot.
   SqlResult<catalog::SnapshotPtr> ExactCatalog() override;
+  // Does the same for a caller that may go on without the loop lock.
+  SqlResult<catalog::SnapshotPtr> CatalogAtSnapshot();
   // What the statement learns of the catalog as a whole joins a serializable transaction's reads.
   SqlStatus RecordCatalogRead();
   // For planning outside of any transaction: newer than everything acknowledged before.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/session/admission/client_census.h"
 #include "writer-node/session/cluster_view.h"
@@ -48,7 +49,6 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
     : services_(services),
       options_(std::move(options)),
       metrics_(metrics),
-      plans_(options_.plans_max),
       cluster_(std::make_unique<ClusterView>(this, services_.peers)),
       census_(std::make_unique<ClientCensus>(cluster_.get(), services_.peers)),
       notifications_(std::make_unique<NotificationHub>(services_.txns->storage())),
@@ -63,6 +63,8 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
       fibers_(*services.loop),
       conflicts_(std::make_unique<ConflictLog>(this)),
       load_(std::make_unique<LoadMonitor>(this)) {
+  const size_t loops = std::max<size_t>(services.session_loops.size(), 1);
+  while (plans_.size() < loops) plans_.emplace_back(options_.plans_max, loops);
   sessions_gauge_ = metrics.AddCallback("borealis_session_sessions", "Sessions that are logged in.",
                                         {}, [this] { return static_cast<double>(logged_in_); });
 }
@@ -180,12 +182,14 @@ void SessionManager::Cancel(int32_t pid, int32_t secret) {
 }
 
 Session* SessionManager::Find(int32_t pid) {
+  env::AssertLoopLock();
   auto it = sessions_.find(pid);
   return it == sessions_.end() ? nullptr : it->second;
 }
 
 std::vector<Session*> SessionManager::Select(
     const std::function<bool(const Session&)>& matches) const {
+  env::PauseOtherLoops();
   std::vector<Session*> selected;
   for (const auto& [pid, session] : sessions_) {
     if (session->logged_in() && matches(*session)) selected.push_back(session);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -14,6 +15,7 @@
 #include "common/base/version.h"
 #include "common/connection_rules/rules.h"
 #include "common/env/fiber.h"
+#include "common/env/loop_lock.h"
 #include "common/env/net.h"
 #include "common/env/random.h"
 #include "common/obs/log.h"
@@ -95,10 +97,12 @@ class SessionManager {
   env::Loop& NextLoop() const { return placement_.loop(placement_.Next()); }
   // Open sessions take the new defaults before their next transaction.
   void SetDefaults(ServerDefaults defaults) {
+    env::PauseOtherLoops();
     defaults_ = std::make_shared<const ServerDefaults>(std::move(defaults));
   }
   // Returns the latencies of the commits since the last call, in microseconds.
   std::unique_ptr<obs::Histogram> TakeRecentCommits() {
+    env::PauseOtherLoops();
     return std::exchange(recent_commits_, std::make_unique<obs::Histogram>());
   }
   // Learns the secret that the salts of roles which do not exist are made of; the first writer that
@@ -137,7 +141,7 @@ class SessionManager {
   const SessionOptions& options() const { return options_; }
   SessionMetrics& metrics() { return metrics_; }
   env::WallTime started() const { return started_; }
-  PlanCache& plans() { return plans_; }
+  PlanCache& plans() { return plans_[env::LoopNumber()]; }
   const std::shared_ptr<const ServerDefaults>& defaults() const { return defaults_; }
   bool IsReadOnly(int32_t pid) const { return read_only_.contains(pid); }
   obs::Histogram& recent_commits() { return *recent_commits_; }
@@ -162,7 +166,7 @@ class SessionManager {
   const SessionOptions options_;
   const env::WallTime started_ = services_.loop->clock().Wall();
   SessionMetrics metrics_;
-  PlanCache plans_;
+  std::deque<PlanCache> plans_;  // by loop
   const std::unique_ptr<ClusterView> cluster_;
   const std::unique_ptr<ClientCensus> census_;
   LoginThrottle throttle_;

@@ -132,6 +132,7 @@ sql::SqlStatus Session::CatchUp() {
 }
 
 bool Session::BackOff(int attempt, env::MonotonicTime began) {
+  env::HoldLoopLock();
   if (attempt >= settings_.Int(SettingId::kRetriesMax) || statement_.cancelled()) return false;
   if (services_.loop->clock().Monotonic() - began > kRetryTimeMax) return false;
   manager_->metrics().retries.Add();

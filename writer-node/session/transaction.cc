@@ -1,5 +1,6 @@
 #include "writer-node/session/transaction.h"
 
+#include "common/env/loop_lock.h"
 #include "writer-node/executor/executor.h"
 
 namespace borealis::session {
@@ -120,13 +121,17 @@ void TransactionBlock::End(bool committed) {
   loss_ = Loss::kNone;
   state_ = State::kIdle;
   settings_->EndTransaction(committed);
-  for (auto& [type, hooks] : hooks_) hooks->AfterTransaction(committed);
+  for (auto& [type, hooks] : hooks_) {
+    if (hooks->needs_loop_lock()) env::HoldLoopLock();
+    hooks->AfterTransaction(committed);
+  }
   locks_->EndTransaction();  // last: whoever gets them sees what was committed
 }
 
 // A block with savepoints keeps its transaction, as ROLLBACK TO may take it up again. That undoes
 // at least what came after the last one, so those locks go at once. Without a savepoint all do.
 void TransactionBlock::Fail() {
+  env::HoldLoopLock();
   if (state_ == State::kImplicit || state_ == State::kIdle) return End(false);
   state_ = State::kFailed;
   if (lost()) loss_ = Loss::kReported;
@@ -235,6 +240,7 @@ SqlStatus TransactionBlock::SetModes(const parser::TransactionModes& modes) {
 
 SqlStatus TransactionBlock::FinishCommit(const catalog::CatalogSnapshot* names) {
   for (auto& [type, hooks] : hooks_) {
+    if (hooks->needs_loop_lock()) env::HoldLoopLock();
     if (SqlStatus status = hooks->BeforeCommit(); !status.ok()) {
       End(false);
       return status;

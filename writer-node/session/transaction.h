@@ -37,6 +37,8 @@ namespace borealis::session {
 class TransactionHooks {
  public:
   virtual ~TransactionHooks() = default;
+  // Returns false if BeforeCommit() and AfterTransaction() take the loop lock where they need it.
+  virtual bool needs_loop_lock() const { return true; }
   // Runs while the transaction can still read and write. An error rolls it back.
   virtual sql::SqlStatus BeforeCommit() { return {}; }
   // Runs after the transaction has ended; may run again without a transaction in between.

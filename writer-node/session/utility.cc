@@ -1,6 +1,7 @@
 // Makes the checks that all statements that are not planned share, and hands them on.
 #include "writer-node/session/utility.h"
 
+#include "common/env/loop_lock.h"
 #include "writer-node/ddl/ddl.h"
 #include "writer-node/session/access/statement_limits.h"
 #include "writer-node/session/access/statements.h"
@@ -19,6 +20,12 @@ bool EndsBlock(const parser::Statement& statement) {
   return what == kCommit || what == kRollback || what == kRollbackTo;
 }
 
+bool BeginsOrCommits(const parser::Statement& statement) {
+  if (statement.kind != StatementKind::kTransaction) return false;
+  const auto what = static_cast<const parser::TransactionStmt&>(statement).what;
+  return what == parser::TransactionKind::kBegin || what == parser::TransactionKind::kCommit;
+}
+
 // Returns the name of a statement that a read-only transaction refuses; empty for any other.
 std::string WritingCommand(const parser::Statement& statement) {
   if (statement.kind == StatementKind::kCopy) {
@@ -33,6 +40,7 @@ std::string WritingCommand(const parser::Statement& statement) {
 sql::SqlStatus Session::RunUtility(Portal* portal, bool auto_commit, Outcome* outcome) {
   const QueryPtr query = portal->query;
   const parser::Statement& stmt = *query->statement;
+  if (!BeginsOrCommits(stmt)) env::HoldLoopLock();
   if (!EndsBlock(stmt)) SQL_RETURN_IF_ERROR(block_.CheckUsable());
   SQL_RETURN_IF_ERROR(statement_.CancelStatus());
   audit_.LogUtility(*portal);

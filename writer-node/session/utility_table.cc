@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/env/loop_lock.h"
 #include "common/sql/sqlstate.h"
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/session/code/code_session.h"
@@ -97,6 +98,7 @@ const UtilityStatement* FindUtilityStatement(parser::StatementKind kind) {
 sql::SqlResult<AnswerColumns> DescribeUtility(const SessionParts& session, const Query& query) {
   const UtilityStatement* utility = FindUtilityStatement(query.statement->kind);
   if (utility == nullptr || utility->describe == nullptr) return AnswerColumns();
+  env::HoldLoopLock();
   return utility->describe(session, query);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/checksum.h"
+#include "common/env/loop_lock.h"
 #include "common/wire/holdings.h"
 
 namespace borealis::storage_client {
@@ -204,6 +205,7 @@ MemberId Members::LeaderOrProbe() {
 }
 
 bool Members::Send(MemberId to, wire::FrameType type, uint64_t request_id, Bytes payload) {
+  env::AssertLoopLock();
   auto it = members_.find(to);
   if (it == members_.end() || !up(to)) return false;
   it->second.client->channel()->Send(static_cast<uint8_t>(type), request_id, std::move(payload));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/env/boot_clock.h"
+#include "common/env/loop_lock.h"
 #include "common/wire/writer_level.h"
 #include "writer-node/storage_client/lock_link.h"
 
@@ -123,6 +124,7 @@ void StorageClient::Stop() {
 }
 
 locks::Client* StorageClient::lock_client() {
+  env::AssertLoopLock();
   if (!incarnation_) return nullptr;
   if (lock_link_ == nullptr) {
     lock_link_ = std::make_unique<LockLink>(loop_, &members_, metrics_, incarnation_);
@@ -173,6 +175,7 @@ Status StorageClient::WaitForLocal(Version version, Milliseconds timeout) {
 // ---- strong reads
 
 Result<Version> StorageClient::ReadIndex(Milliseconds timeout) {
+  env::AssertLoopLock();
   // The answer covers all that was certified before, so it is not below the stream's position of
   // now; until the caller has it, nothing above that is promised.
   const Pin pin(&pins_, local_version());
@@ -344,6 +347,7 @@ Status StorageClient::ScanBorrowed(Version version, const ScanSpec& spec, Borrow
 // ---- commits
 
 TxnId StorageClient::NextTxnId() {
+  env::AssertLoopLock();
   BOREALIS_CHECK(incarnation_);
   open_.emplace_hint(open_.end(), next_sequence_, false);
   // What was sent ends within the time of a commit; what was not may stay open for days.
@@ -359,6 +363,7 @@ bool StorageClient::IsOvertaken(const TxnId& txn, const wire::PartOf& part) cons
 }
 
 void StorageClient::Abandon(const TxnId& txn) {
+  env::AssertLoopLock();
   BOREALIS_CHECK(txn.incarnation == incarnation_);
   // Later ids have ended since: whoever asks for this one learns that it is over.
   if (overtaken_.erase(txn.sequence) == 1) return;
@@ -437,6 +442,7 @@ void StorageClient::Fenced() {
 
 Result<wire::Verdict> StorageClient::Commit(const TxnId& txn, const wire::RequestBuilder& request,
                                             Milliseconds timeout) {
+  env::AssertLoopLock();
   const wire::PartOf& part = request.part();
   if (IsOvertaken(txn, part)) {
     // The watermark may have passed it: the members would not evaluate it.

@@ -1,6 +1,7 @@
 // From a transaction's accesses to its commit request, and from the verdict to its result.
 #include <algorithm>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/txn/commit_sharing.h"
 #include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
@@ -132,6 +133,7 @@ void Txn::CountWrites() const {
 }
 
 void Txn::OnCommitted(const CommitResult& result) {
+  env::AssertLoopLock();
   CountWrites();
   manager_->local_tables().Apply(*buffer_, workspace());
   if (options_.session == 0) return;
@@ -140,6 +142,8 @@ void Txn::OnCommitted(const CommitResult& result) {
 }
 
 Status Txn::PassGates() {
+  const env::MayLockSection section;
+  if (options_.gate != nullptr) env::HoldLoopLock();
   if (sharing_ != nullptr) sharing_->GatherGuests();
   const Status own = options_.gate != nullptr ? options_.gate->BeforeCommit(id()) : Status::Ok();
   const Status guests = sharing_ != nullptr ? sharing_->AwaitGates() : Status::Ok();
@@ -147,6 +151,7 @@ Status Txn::PassGates() {
 }
 
 Result<CommitResult> Txn::Commit() {
+  const env::MayLockSection section;
   BOREALIS_CHECK(active_);
   // What a statement left must not speak for the commit: an unknown outcome that is reported as a
   // lost certification would be run again, and might happen twice.
@@ -164,7 +169,7 @@ Result<CommitResult> Txn::Commit() {
     return allowed;
   }
   ForgetUndo();
-  buffer_->ResolvePending(manager_->storage_->local_version());
+  buffer_->ResolvePending(manager_->LocalVersion());
   EndStatementReads();
   CertifyReadsOfAlteredTables();
   SealChanges();
@@ -174,6 +179,7 @@ Result<CommitResult> Txn::Commit() {
   }
   const Result<CommitResult> result =
       buffer_->bytes() > options_.whole_bytes_max ? CommitInChunks() : CommitWhole();
+  env::HoldLoopLock();
   if (options_.gate != nullptr) options_.gate->AfterCommit(result.status());
   if (sharing_ != nullptr) sharing_->Announce(result);
   if (result.ok()) OnCommitted(*result);

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "common/env/fiber.h"
+#include "common/env/loop_lock.h"
 #include "writer-node/txn/locker.h"
 #include "writer-node/txn/write_buffer.h"
 
@@ -88,6 +89,7 @@ std::optional<Bytes> CommitSharing::OnlyRow() const {
 // ---- guests
 
 void CommitSharing::BeginWait(const Bytes& key) {
+  env::AssertLoopLock();
   if (group_ != nullptr || txn_.nested_ > 0 || !txn_.scopes_.auto_commit) return;
   waiting_ = txn_.manager_->sharing_waiters_.emplace(QueueName(key, txn_), this);
 }
@@ -97,7 +99,9 @@ void CommitSharing::EndWait() {
 }
 
 void CommitSharing::Enter() {
-  if (!is_guest() || group_->running != this) return Leave();
+  if (!is_guest()) return;
+  env::HoldLoopLock();
+  if (group_->running != this) return Leave();
   const Txn& host = *group_->host;
   txn_.snapshot_state_ = SnapshotState::kLocal;
   txn_.MoveSnapshot(std::max(
@@ -115,11 +119,13 @@ bool CommitSharing::Covers(ByteView key, AccessKind mode) const {
 
 // OnlyRow() may yield, so it comes first.
 bool CommitSharing::Fits() const {
+  env::HoldLoopLock();
   return OnlyRow() == group_->key && group_->running == this;
 }
 
 void CommitSharing::Leave() {
   if (!is_guest()) return;
+  env::HoldLoopLock();
   const std::shared_ptr<Group> group = std::move(group_);
   if (group->running != this) return;
   group->running = nullptr;
@@ -170,6 +176,7 @@ Result<CommitResult> CommitSharing::CommitAsGuest() {
 // ---- the host
 
 void CommitSharing::GatherGuests() {
+  env::HoldLoopLock();
   SharingWaiters& waiters = txn_.manager_->sharing_waiters_;
   const std::optional<Bytes> key = waiters.empty() ? std::nullopt : OnlyRow();
   if (!key) return;
@@ -200,6 +207,7 @@ void CommitSharing::GatherGuests() {
 
 Status CommitSharing::AwaitGates() {
   if (!hosts_) return Status::Ok();
+  env::HoldLoopLock();
   const env::FiberCancelShield shield;
   while (group_->open_gates > 0 && !group_->failed) {
     if (!group_->progress.WaitFor(kGateTimeMax).ok()) group_->failed = true;
@@ -212,7 +220,9 @@ Status CommitSharing::AwaitGates() {
 }
 
 void CommitSharing::Announce(const Result<CommitResult>& outcome) {
-  if (!hosts_ || group_->outcome) return;
+  if (!hosts_) return;
+  env::HoldLoopLock();
+  if (group_->outcome) return;
   group_->outcome = outcome;
   group_->decided.NotifyAll();
 }
@@ -225,6 +235,7 @@ void Txn::ShareCommit(bool shares) {
 }
 
 Result<CommitResult> Txn::CommitAsGuest() {
+  env::HoldLoopLock();
   Result<CommitResult> result = sharing_->CommitAsGuest();
   conflict_.reset();
   if (result.code() == Code::kConflict) failure_ = FailureKind::kSerialization;

@@ -27,6 +27,7 @@ void Txn::MakeLockImplicit(ByteView key, AccessKind mode) {
 void Txn::MakeOthersLocksExplicit(ByteView key) {
   for (Txn* holder : manager_->implicit_holders_) {
     if (holder == this) continue;
+    env::PauseOtherLoops();
     const KeyAccess access = holder->buffer_->Find(key);
     for (const AccessKind mode : {AccessKind::kKeyShare, AccessKind::kShare,
                                   AccessKind::kNoKeyUpdate, AccessKind::kUpdate}) {

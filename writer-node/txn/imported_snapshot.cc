@@ -13,7 +13,8 @@ Status Txn::UseSnapshot(Version version, bool ageless) {
   snapshot_state_ = SnapshotState::kStrong;
   // It is no statement's own, so none is run again under a newer one.
   snapshot_statement_ = UINT64_MAX;
-  manager_->active_[this] = {snapshot_, std::nullopt};
+  held_snapshot_ = snapshot_;
+  held_since_.reset();
   buffer_->ResolvePending(snapshot_);
   return Status::Ok();
 }

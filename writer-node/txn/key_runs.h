@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "common/env/loop_lock.h"
 #include "common/locks/client.h"
 #include "writer-node/txn/txn.h"
 
@@ -38,7 +39,7 @@ class KeyRuns {
 
   void Release(const Run& run);
 
-  locks::Client* const client_;
+  const env::LoopLocked<locks::Client> client_;
   const locks::Owner owner_;
   std::vector<Run> runs_;  // the last one of each index can grow
 };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/env/fiber.h"
+#include "common/env/loop_lock.h"
 #include "writer-node/txn/chunk_sender.h"
 #include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/txn.h"
@@ -47,8 +48,9 @@ Status Txn::CutIntoChunks(const IsFull& is_full, const OnChunk& on_chunk,
 }
 
 Result<CommitResult> Txn::CommitInChunks() {
+  env::HoldLoopLock();
   id();
-  ChunkSender sender(manager_->storage_, options_.quorum_wait);
+  ChunkSender sender(manager_->storage(), options_.quorum_wait);
   wire::RequestBuilder rest;
   bool cancelled = false;
   const Status cut =

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/txn/txn.h"
 #include "writer-node/txn/write_buffer.h"
 
@@ -15,7 +16,13 @@ constexpr size_t kLocalPageBytes = 1u << 20;
 }  // namespace
 
 void LocalTables::Add(TableId table, const Txn* creator) {
+  env::PauseOtherLoops();
   if (tables_.try_emplace(table).second) uncommitted_[table] = creator;
+}
+
+void LocalTables::Drop(TableId table) {
+  env::PauseOtherLoops();
+  tables_.erase(table);
 }
 
 const LocalTables::Table* LocalTables::TableOf(ByteView key) const {
@@ -45,12 +52,13 @@ void LocalTables::ApplyDescriptors(const WriteBuffer& buffer) {
   for (WriteBuffer::Cursor own(buffer, prefix, wire::PrefixEnd(prefix)); own.NextWrite();) {
     const TableId table(ByteReader(wire::KeySuffix(own.key())).U32BE());
     uncommitted_.erase(table);
-    if (own.access().op == wire::Op::kDelete) tables_.erase(table);
+    if (own.access().op == wire::Op::kDelete) Drop(table);
   }
 }
 
 void LocalTables::Apply(const WriteBuffer& buffer, spill::Workspace* workspace) {
   if (tables_.empty() || !buffer.has_writes()) return;
+  env::HoldLoopLock();
   ApplyDescriptors(buffer);
   std::optional<std::pair<TableId, IndexId>> dropped;  // its prefix comes before its rows
   std::vector<TableId> changed;
@@ -88,12 +96,18 @@ void LocalTables::Apply(const WriteBuffer& buffer, spill::Workspace* workspace) 
 
 void LocalTables::OnEnd(const Txn* txn) {
   std::erase_if(uncommitted_, [&](const auto& created) {
-    if (created.second == txn) tables_.erase(created.first);
+    if (created.second == txn) Drop(created.first);
     return created.second == txn;
   });
 }
 
+bool LocalTables::GetUnlocked(Version version, ByteView key, std::optional<Bytes>* value) {
+  return env::LoopLockReleased() && !Holds(key) && shared_->GetCached(version, key, value);
+}
+
 Result<std::optional<Bytes>> LocalTables::Get(Version version, ByteView key) {
+  if (std::optional<Bytes> value; GetUnlocked(version, key, &value)) return value;
+  const env::LockedSection locked;
   if (!Holds(key)) return shared_->Get(version, key);
   ASSIGN_OR_RETURN(const spill::SpillMap* index, IndexOf(*TableOf(key), key));
   if (index == nullptr) return std::optional<Bytes>();
@@ -104,6 +118,12 @@ Result<std::optional<Bytes>> LocalTables::Get(Version version, ByteView key) {
 // Answers the keys up to the first that is stored in the other place.
 Result<std::vector<std::optional<Bytes>>> LocalTables::MultiGet(Version version,
                                                                 std::span<const Bytes> keys) {
+  if (std::optional<Bytes> value; keys.size() == 1 && GetUnlocked(version, keys[0], &value)) {
+    std::vector<std::optional<Bytes>> values;
+    values.push_back(std::move(value));
+    return values;
+  }
+  const env::LockedSection locked;
   if (tables_.empty() || keys.empty()) return shared_->MultiGet(version, keys);
   const bool local = Holds(keys[0]);
   size_t count = 1;
@@ -120,6 +140,7 @@ Result<std::vector<std::optional<Bytes>>> LocalTables::MultiGet(Version version,
 
 Result<buffer_pool::ScanPage> LocalTables::Scan(Version version,
                                                 const buffer_pool::ScanSpec& spec) {
+  const env::LockedSection locked;
   if (!Holds(spec.start)) return shared_->Scan(version, spec);
   ASSIGN_OR_RETURN(const spill::SpillMap* index, IndexOf(*TableOf(spec.start), spec.start));
   buffer_pool::ScanPage page;
@@ -140,6 +161,7 @@ Result<buffer_pool::ScanPage> LocalTables::Scan(Version version,
 
 Status LocalTables::ScanBorrowed(Version version, const buffer_pool::ScanSpec& spec,
                                  buffer_pool::BorrowedPage* page) {
+  const env::LockedSection locked;
   if (!Holds(spec.start)) return shared_->ScanBorrowed(version, spec, page);
   ASSIGN_OR_RETURN(buffer_pool::ScanPage copied, Scan(version, spec));
   page->Adopt(std::move(copied));
@@ -147,6 +169,7 @@ Status LocalTables::ScanBorrowed(Version version, const buffer_pool::ScanSpec& s
 }
 
 buffer_pool::Residency LocalTables::ResidencyOf(ByteView start, ByteView end) const {
+  const env::LockedSection locked;
   if (!Holds(start)) return shared_->ResidencyOf(start, end);
   return {.complete = true, .local = true};
 }

@@ -19,8 +19,8 @@ namespace borealis::txn {
 class Txn;
 class WriteBuffer;
 
-// Answers reads of local tables, and passes all others on. One for each TxnManager; loop thread
-// only.
+// Answers reads of local tables, and passes all others on. One for each TxnManager. Only OnEnd()
+// needs the caller to hold the loop lock.
 class LocalTables final : public buffer_pool::Reader {
  public:
   explicit LocalTables(buffer_pool::Reader* shared) : shared_(shared) {}
@@ -56,10 +56,12 @@ class LocalTables final : public buffer_pool::Reader {
   const Table* TableOf(ByteView key) const;
   // Returns null for an index without rows.
   static Result<const spill::SpillMap*> IndexOf(const Table& table, ByteView key);
+  bool GetUnlocked(Version version, ByteView key, std::optional<Bytes>* value);
+  void Drop(TableId table);
   void ApplyDescriptors(const WriteBuffer& buffer);
 
   buffer_pool::Reader* const shared_;
-  std::map<TableId, Table> tables_;
+  std::map<TableId, Table> tables_;  // its keys change only while the other loops are paused
   std::map<TableId, const Txn*> uncommitted_;  // with their creators
 };
 

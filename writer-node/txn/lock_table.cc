@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/checksum.h"
+#include "common/env/loop_lock.h"
 
 namespace borealis::txn {
 namespace {
@@ -113,6 +114,7 @@ bool LockTable::ClosesCycle(const Waiter& start) {
 
 LockTable::Outcome LockTable::Acquire(Owner* owner, ByteView key, Mode mode, WaitPolicy policy,
                                       std::chrono::milliseconds timeout, Released* released) {
+  env::AssertLoopLock();
   BOREALIS_CHECK(wire::IsLock(mode) && owner->waiter_ == nullptr);
   if (owner->cancelled_) return Outcome::kCancelled;
   if (Holds(owner, key, mode)) return Outcome::kGranted;
@@ -229,6 +231,7 @@ LockTable::Released LockTable::LastCommit(ByteView key, Mode mode) const {
 }
 
 void LockTable::Release(Owner* owner, ByteView key, Mode mode) {
+  env::AssertLoopLock();
   auto held = owner->held_.find(key);
   if (held == owner->held_.end() || (held->second & Bit(mode)) == 0) return;
   held->second &= static_cast<uint8_t>(~Bit(mode));

@@ -51,6 +51,7 @@ Result<locks::LockAnswer> Txn::Ask(std::vector<wire::LockItem> items, LockPolicy
   const bool confirms = confirms_ && shortcut_ == Shortcut::kLockedRows && has_snapshot() &&
                         wire::IsRowLock(first.kind) && InRestartScope();
   const std::vector<wire::LockItem> unconfirmed = confirms ? items : std::vector<wire::LockItem>();
+  const env::LockedSection locked;
   std::optional<WaitTimes::Scope> wait;
   const auto meanwhile = [&]() -> Status {
     if (confirms) {

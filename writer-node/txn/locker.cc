@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/checksum.h"
+#include "common/env/loop_lock.h"
 #include "common/locks/ranges.h"
 #include "writer-node/txn/write_buffer.h"
 
@@ -32,6 +33,7 @@ TableId NameLockId(ByteView name_key) {
 
 Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::LockPolicy policy,
                                       Version snapshot, const std::function<Status()>& meanwhile) {
+  env::AssertLoopLock();
   interrupted_ = false;
   const bool of_table = !wire::IsRowLock(items[0].kind);
   std::optional<locks::LockAnswer> answer;
@@ -97,8 +99,8 @@ void Locker::Cancel() {
   if (wakeup_ != nullptr) wakeup_->Notify();
 }
 
-void Locker::BeginStatement(bool nested) {
-  if (!nested) cancelled_ = false;
+void Locker::BeginStatement(bool keeps_cancel) {
+  if (!keeps_cancel) cancelled_ = false;
   busy_.clear();
 }
 
@@ -160,6 +162,7 @@ void Locker::AddTableLocks(wire::RequestBuilder* request) const {
 // ---- rows
 
 bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
+  const env::MayLockSection section;
   const TableId table = wire::LockedTable(key);
   // Nobody else can lock a row then, and their later snapshots will cover this commit.
   if (HoldsTable(table, wire::LockKind::kExclusive)) return false;
@@ -178,6 +181,7 @@ void Locker::SetIncomplete(TableId table) {
 }
 
 bool Locker::HoldsRow(ByteView key, wire::LockKind kind) const {
+  const env::LockedSection locked;
   return client_->Covers(owner_, key, kind) ||
          HoldsTable(wire::LockedTable(key), wire::LockKind::kExclusive);
 }
@@ -335,7 +339,7 @@ void Locker::PassLocksToRenewal() {
 
 void Locker::RenewBases() {
   if (!options_->waits || !std::exchange(met_by_renewal_, true)) return;
-  if (renewal_ == nullptr) renewal_ = std::make_unique<BaseRenewal>(client_);
+  if (renewal_ == nullptr) renewal_ = std::make_unique<BaseRenewal>(client_.get());
   PassLocksToRenewal();
   renewal_->Tick();
 }

@@ -49,7 +49,7 @@ class Locker {
   // Makes the Ask() under way fail with kConflict, unless it has its answer.
   void Interrupt();
   void Cancel();
-  void BeginStatement(bool nested);
+  void BeginStatement(bool keeps_cancel);
 
   // ---- tables
   // Returns whether the lock is a weak one that was granted without a message.
@@ -72,7 +72,10 @@ class Locker {
   bool NeedsRow(ByteView key, wire::LockKind kind, bool protect);
   bool HoldsRow(ByteView key, wire::LockKind kind) const;
   // Returns whether a leader is granting locks, and no table has passed the bound.
-  bool CanProveReads() const { return complete_ && client_->welcomed(); }
+  bool CanProveReads() const {
+    const env::LockedSection locked;
+    return complete_ && client_->welcomed();
+  }
   // Without `joins_tables` each table gets a batch, so a changed row is reported before the next
   // table is waited for.
   void Queue(wire::LockItem item, Savepoint position, uint64_t scope, Version snapshot,
@@ -140,14 +143,14 @@ class Locker {
   void DropQueuedFrom(Savepoint position);
   void PassLocksToRenewal();
 
-  locks::Client* const client_;
+  const env::LoopLocked<locks::Client> client_;
   const TxnOptions* const options_;
   const locks::Owner owner_;
   std::map<TableId, Table> tables_;
   std::vector<Taken> taken_;
   size_t kept_ = 0;     // no savepoint can release so many of the first of them
   size_t renewed_ = 0;  // renewal_ knows so many
-  KeyRuns runs_{client_, owner_};
+  KeyRuns runs_{client_.get(), owner_};
   std::unique_ptr<BaseRenewal> renewal_;  // null until the transaction is a second old
   bool met_by_renewal_ = false;
   std::map<RangeId, Range> ranges_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/env/give_way.h"
+#include "common/env/loop_lock.h"
 #include "writer-node/txn/commit_sharing.h"
 #include "writer-node/txn/local_tables.h"
 #include "writer-node/txn/locker.h"
@@ -43,9 +44,9 @@ Result<bool> ChangedBeforeItsLock(const WriteBuffer& buffer, buffer_pool::Reader
 }  // namespace
 
 Locker* Txn::locker() {
+  if (locker_ != nullptr) return locker_.get();
   locks::Client* const client = manager_->storage_->lock_client();
-  if (locker_ == nullptr && client != nullptr)
-    locker_ = std::make_unique<Locker>(client, &options_);
+  if (client != nullptr) locker_ = std::make_unique<Locker>(client, &options_);
   return locker_.get();
 }
 
@@ -67,6 +68,7 @@ bool Txn::waits_for_lock() const {
 
 bool Txn::LocksAtLeader(TableId table) const {
   const Bytes rows = wire::MakeKeyPrefix(wire::Keyspace::kUser, table, IndexId(1));
+  const env::MayLockSection section;
   return nested_ == 0 && WaitsFor(rows) && !storage()->lock_client()->GrantsRowsOf(table);
 }
 
@@ -80,6 +82,7 @@ Status Txn::StaleStatement() {
 Status Txn::LockTable(TableId table, LockKind mode, WaitPolicy policy, IndexId rows) {
   BOREALIS_CHECK(active_ && !wire::IsRowLock(mode));
   if (locker() == nullptr || locker_->HoldsTable(table, mode)) return Status::Ok();
+  const env::LockedSection locked;
   if (!locker_->TryWeakLock(table, mode)) {
     const wire::LockItem item{wire::TableLockKey(table), mode};
     const bool wait = policy == WaitPolicy::kWait;
@@ -175,7 +178,8 @@ void Txn::MoveSnapshot(Version version) {
   snapshot_ = version;
   snapshot_too_old_ = false;
   snapshot_statement_ = statement_;
-  manager_->active_[this] = {snapshot_, std::nullopt};
+  held_snapshot_ = snapshot_;
+  held_since_.reset();
 }
 
 bool Txn::owns_snapshot() const {
@@ -404,6 +408,7 @@ Status Txn::LockOptimisticRows() {
 }
 
 Status Txn::CheckLocksAtCommit() {
+  const env::LockedSection locked;
   if (locker_ == nullptr) return Status::Ok();
   RETURN_IF_ERROR(options_.waits ? AwaitLocks() : LockOptimisticRows());
   locker_->PrepareRenewedBases();
@@ -419,7 +424,7 @@ bool Txn::AltersBesideWriters(TableId table) const {
 }
 
 void Txn::AddTableLocks(wire::RequestBuilder* builder) const {
-  if (manager_->storage_->lock_client() == nullptr) return;
+  if (locker_ == nullptr && manager_->storage_->lock_client() == nullptr) return;
   if (locker_ != nullptr) locker_->AddTableLocks(builder);
   for (const TableId table : AlteredTables()) {
     const bool strong = locker_ != nullptr && locker_->HoldsTable(table, LockKind::kTableShare);

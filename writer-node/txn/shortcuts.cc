@@ -65,6 +65,7 @@ Result<std::vector<std::optional<Bytes>>> Txn::GetEntriesToLock(const std::vecto
 
 Status Txn::TakeConfirmingRound() {
   if (!confirms_ || shortcut_ != Shortcut::kLockedRows || confirming_version_) return Status::Ok();
+  const env::LockedSection locked;
   ASSIGN_OR_RETURN(confirming_version_, manager_->storage_->ReadIndex(options_.quorum_wait));
   return Status::Ok();
 }

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "common/env/fiber.h"
+#include "common/env/loop_lock.h"
 #include "writer-node/txn/commit_sharing.h"
 #include "writer-node/txn/in_slices.h"
 #include "writer-node/txn/local_tables.h"
@@ -38,7 +39,8 @@ Txn::Txn(TxnManager* manager, const TxnOptions& options)
     : manager_(manager),
       options_(options),
       buffer_(std::make_unique<WriteBuffer>(manager->workspace(), options.buffer_bytes)) {
-  manager_->active_.emplace(this, TxnManager::Active());
+  const env::LockedSection locked;
+  manager_->active_.insert(this);
   if (options_.session != 0 || options_.waits) locker();
 }
 
@@ -55,6 +57,7 @@ Status Txn::Fail(FailureKind kind, Code code, std::string message) {
   const bool contention = kind == FailureKind::kSerialization || kind == FailureKind::kDeadlock ||
                           kind == FailureKind::kLockNotAvailable;
   if (contention && conflict_ && options_.session != 0 && manager_->observer_ != nullptr) {
+    env::HoldLoopLock();
     manager_->observer_->OnConflict(options_.session, kind, *conflict_);
   }
   return Status(code, std::move(message));
@@ -88,8 +91,8 @@ void Txn::BeginStatement(const StatementOptions& options) {
   start_local_ = options.start_local;
   statement_start_ = buffer_->position();
   EndStatementReads();
-  manager_->locks_.ResetCancel(owner_.get());
-  if (locker_ != nullptr) locker_->BeginStatement(/*nested=*/scopes_.open > 0);
+  if (!options.keeps_cancel) manager_->locks_.ResetCancel(owner_.get());
+  if (locker_ != nullptr) locker_->BeginStatement(options.keeps_cancel || scopes_.open > 0);
   if (options_.isolation == Isolation::kReadCommitted && keep_snapshot_ == 0) EndSnapshot();
   shortcut_ =
       options.shortcut != Shortcut::kNone && MayTakeShortcut() ? options.shortcut : Shortcut::kNone;
@@ -118,7 +121,9 @@ void Txn::ReadPast(std::function<Result<Version>()> version) {
   if (reads_past()) options_.read_only = true;
 }
 
+// The lock is held from choosing the version to noting it, or the read floor could pass it.
 Status Txn::TakeSnapshot() {
+  const env::LockedSection locked;
   if (reads_past()) {
     if (!had_snapshot()) {
       ASSIGN_OR_RETURN(snapshot_, past_version_());
@@ -180,7 +185,7 @@ void Txn::RestartStatement() {
   if (shortcut_ == Shortcut::kLockedRows && confirming_version_ > snapshot_) {
     return MoveSnapshot(std::max(confirming_version_, LockVersion()));
   }
-  if (advances) return MoveSnapshot(std::max(LockVersion(), manager_->storage_->local_version()));
+  if (advances) return MoveSnapshot(std::max(LockVersion(), manager_->LocalVersion()));
   start_local_ = false;
   shortcut_ = Shortcut::kNone;
   EndSnapshot();
@@ -414,7 +419,7 @@ Result<bool> Txn::Lock(ByteView key, AccessKind mode, WaitPolicy policy) {
   if (key.size() > wire::kKeyBytesMax) return InvalidArgument("key is longer than 16 KiB");
   if (WaitsFor(key)) return LockAcrossWriters(key, mode, policy, /*protect=*/true);
   RETURN_IF_ERROR(LockTableOf(key, wire::LockKind::kRowShare));
-  txn::LockTable& locks = manager_->locks_;
+  txn::LockTable& locks = manager_->locks();
   const bool had = locks.Holds(owner_.get(), key, mode) || HoldsImplicitly(key, mode);
   if (!had) {
     MakeOthersLocksExplicit(key);
@@ -538,6 +543,7 @@ Status Txn::AddReadRange(ByteView start, ByteView end) {
 // ---- savepoints
 
 void Txn::UndoTo(size_t position, bool keep_locks, bool keep_reads) {
+  const env::LockedSection locked;
   constexpr size_t kReadSlot = static_cast<size_t>(AccessKind::kRead) - 1;
   const auto on_undone = [&](ByteView key, uint8_t locked, const KeyAccess& undone,
                              KeyAccess* restored) {
@@ -556,7 +562,7 @@ void Txn::UndoTo(size_t position, bool keep_locks, bool keep_reads) {
     if (keep_reads && !is_moot)
       restored->base[kReadSlot] = std::min(restored->base[kReadSlot], read_base);
     if (locked != 0 && !keep_locks) {
-      manager_->locks_.Release(owner_.get(), key, static_cast<AccessKind>(locked));
+      manager_->locks().Release(owner_.get(), key, static_cast<AccessKind>(locked));
     }
     if (of_system) ++system_writes_;
   };
@@ -602,7 +608,8 @@ void Txn::Rollback() {
   End(Version());
 }
 
-void Txn::End(Version committed) {
+void Txn::LeaveManager(Version committed) {
+  const env::LockedSection locked;
   active_ = false;
   manager_->active_.erase(this);
   manager_->local_tables().OnEnd(this);
@@ -620,6 +627,10 @@ void Txn::End(Version committed) {
   } else {
     manager_->locks_.ReleaseAll(owner_.get(), committed, id_);
   }
+}
+
+void Txn::End(Version committed) {
+  LeaveManager(committed);
   buffer_->Clear();
   reads_.Clear();
   statement_reads_.Clear();
@@ -629,12 +640,13 @@ void Txn::End(Version committed) {
 }
 
 void Txn::Cancel() {
+  env::PauseOtherLoops();
   manager_->locks_.Cancel(owner_.get());
   if (locker_ != nullptr) locker_->Cancel();
 }
 
 void Txn::ResetCancel() {
-  if (locker_ != nullptr) locker_->BeginStatement(/*nested=*/scopes_.open > 0);
+  if (locker_ != nullptr) locker_->BeginStatement(/*keeps_cancel=*/scopes_.open > 0);
 }
 
 TxnId Txn::id() {

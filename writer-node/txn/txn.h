@@ -3,7 +3,7 @@
 //
 // A TxnManager makes Txns; a session owns its Txn. Everything runs on the writer's loop; calls that
 // may wait block the calling fiber. A Txn is used by one fiber at a time (Cancel may come from
-// another).
+// another). It takes the loop lock by itself where it needs it (docs/design/loops.md).
 //
 // Life of a transaction:
 //   auto txn = manager.Begin(options);
@@ -36,23 +36,18 @@
 #include "common/wire/request.h"
 #include "writer-node/buffer_pool/buffer_pool.h"
 #include "writer-node/storage_client/storage.h"
-#include "writer-node/txn/hot_rows.h"
 #include "writer-node/txn/lock_table.h"
 #include "writer-node/txn/read_set.h"
 #include "writer-node/txn/snapshot_state.h"
+#include "writer-node/txn/txn_manager.h"
+#include "writer-node/txn/txn_types.h"
 
 namespace borealis::locks {
 struct LockAnswer;
 }  // namespace borealis::locks
 
-namespace borealis::spill {
-class Workspace;
-}  // namespace borealis::spill
-
 namespace borealis::txn {
 
-class CommitSharing;
-class LocalTables;
 class Locker;
 class WriteBuffer;
 struct KeyAccess;
@@ -64,140 +59,7 @@ using buffer_pool::Residency;
 using buffer_pool::RowView;
 using buffer_pool::ScanPage;
 using buffer_pool::ScanSpec;
-using wire::AccessKind;
 using WaitPolicy = LockTable::WaitPolicy;
-
-// kSerializable is kRepeatableRead with every read in the access list: see RecordsReads.
-enum class Isolation { kReadCommitted, kRepeatableRead, kSerializable };
-// Who records a read of a serializable transaction: the call itself, all that it fetched; or its
-// caller (RecordRead), who may use less of it than was fetched.
-enum class ReadRecord { kFetched, kByCaller };
-enum class ReadConsistency { kStrong, kLocal };
-
-// Is asked before a transaction's commit request leaves the writer.
-class CommitGate {
- public:
-  virtual ~CommitGate() = default;
-  // May block the fiber. An error rolls the transaction back, with nothing sent.
-  virtual Status BeforeCommit(const TxnId& txn) = 0;
-  // Follows unless the transaction fails before its request is sent.
-  virtual void AfterCommit(const Status& outcome) = 0;
-};
-
-struct TxnOptions {
-  Isolation isolation = Isolation::kRepeatableRead;
-  ReadConsistency consistency = ReadConsistency::kStrong;
-  bool read_only = false;
-  // The process id of the session, and whether its locks wait across writers.
-  uint64_t session = 0;
-  bool waits = false;
-  // Whole budget for a ReadIndex or a commit: borealis.quorum_wait.
-  std::chrono::milliseconds quorum_wait{10000};
-  // lock_timeout; 0 = wait for ever.
-  std::chrono::milliseconds lock_timeout{0};
-  std::chrono::milliseconds deadlock_timeout{1000};
-  // borealis.transaction_bytes_max: of the encoded commit request, or of all its parts, and of the
-  // old values that are kept for savepoints.
-  size_t bytes_max = size_t{1} << 30;
-  // From this size on a transaction is sent in chunks of the second size, while others commit
-  // between them (docs/design/large-transactions.md).
-  size_t whole_bytes_max = 1u << 20;
-  size_t chunk_bytes = 1u << 20;
-  // The part of the write buffer that stays in memory; the rest goes to temporary files.
-  size_t buffer_bytes = 8u << 20;
-  // Row locks beyond so many take no room in the writer's lock table (implicit_locks.cc).
-  size_t explicit_locks_max = 8192;
-  // Of a serializable transaction's reads; beyond it they are widened.
-  ReadSet::Limits reads_max;
-  // Local consistency never reads below it: the session's last commit, so that it sees its own
-  // writes.
-  Version min_version;
-  CommitGate* gate = nullptr;  // borrowed
-};
-
-// How a statement in read committed may do without a round for its snapshot (shortcuts.cc).
-enum class Shortcut {
-  kNone,
-  kLockedRows,  // it expects to lock every stored key that it reads
-  kOwnRows,     // it makes all its reads before EndShortcut(), and expects to find its own writes
-};
-
-struct StatementOptions {
-  // Only for an auto-commit write whose every read is a point in its own access list (locks, puts,
-  // deletes, AddRead): start at the local version without a ReadIndex. Before answering zero rows,
-  // 23505 or any error that follows from a read, call EnsureStrong().
-  bool start_local = false;
-  // Is ignored where it does not apply. The caller must call EndShortcut() before it answers, or
-  // EnsureStrong() for an answer that follows from what was not found.
-  Shortcut shortcut = Shortcut::kNone;
-  // BeginStatement() was called for this statement before, to plan it, and nothing but the catalog
-  // was read since: a snapshot that was taken meanwhile is this statement's own (kStaleStatement).
-  bool begun = false;
-  // With kLockedRows: the statement returns rows, so it takes a round beside its lock request.
-  bool confirms = false;
-};
-
-// Why a call failed, where a Code is not enough for the SQLSTATE.
-enum class FailureKind {
-  kNone,
-  kSerialization,     // 40001; conflict() says with whom, when known
-  kStaleStatement,    // a row lock was waited for and the row changed since the snapshot, but the
-                      // snapshot is this statement's own: as long as nothing of the statement was
-                      // sent to the client, call RestartStatement() and run it again; else it is
-                      // 40001 like kSerialization
-  kDeadlock,          // 40P01
-  kLockNotAvailable,  // 55P03: NOWAIT or lock_timeout
-  kTooLarge,          // 54000
-  kReadOnly,          // 25006
-  kCancelled,         // 57014
-};
-
-// The first access that lost. All of it is known to the certifier or to the local lock table.
-struct ConflictInfo {
-  wire::KeyPrefix prefix;  // keyspace, table, index
-  Bytes key;               // the whole key; of a range read, its start
-  Bytes end;               // of a range read, exclusive
-  bool range = false;
-  AccessKind mine = AccessKind::kUpdate;
-  AccessKind theirs = AccessKind::kUpdate;
-  TxnId winner;               // none when it left the certifier's window
-  std::string winner_writer;  // name of the writer, empty when unknown
-  Version winner_version;  // where a lock's grant has told of the conflict, instead of a sequence
-  // Of a lock that was refused: its mode and, in a deadlock, the sessions that wait for each other.
-  wire::LockKind lock = wire::LockKind::kUpdate;
-  std::vector<uint64_t> cycle;
-  bool refused = false;  // by NOWAIT, so the error names the table
-};
-
-struct CommitResult {
-  Version version;  // none for a transaction that had nothing to certify
-  TxnId txn;        // none likewise
-};
-
-// A position in the transaction's history; see Txn::SetSavepoint.
-using Savepoint = size_t;
-
-// The number of keys that were put or deleted, by index.
-using WriteCounts = std::map<std::pair<TableId, IndexId>, uint64_t>;
-
-// Hears of the transactions that have a session. Must not block.
-class TxnObserver {
- public:
-  virtual ~TxnObserver() = default;
-  virtual void OnCommit(uint64_t session, const CommitResult& result) = 0;
-  // `kind` is kSerialization, kDeadlock or kLockNotAvailable.
-  virtual void OnConflict(uint64_t session, FailureKind kind, const ConflictInfo& conflict) = 0;
-};
-
-// The transactions that a holder of the row may invite to its commit, oldest first.
-using SharingWaiters = std::multimap<Bytes, CommitSharing*>;
-
-struct CommitCounts {
-  uint64_t commits = 0;         // of the sessions' transactions that went to the log
-  uint64_t shared_commits = 0;  // of those, in the request of another one
-};
-
-class TxnManager;
 
 class Txn {
  public:
@@ -544,6 +406,8 @@ class Txn {
   // end of change_feed.cc
   void EndStatementReads();
   void CountWrites() const;
+  // Releases its locks and its snapshot.
+  void LeaveManager(Version committed);
   void End(Version committed);
 
   TxnManager* const manager_;
@@ -555,6 +419,9 @@ class Txn {
   // Snapshot of the current statement.
   Version snapshot_;
   SnapshotState snapshot_state_ = SnapshotState::kNone;
+  // The snapshot that holds back the read floor, and when TxnManager::ReadFloor() first met it.
+  Version held_snapshot_;
+  std::optional<env::MonotonicTime> held_since_;
   bool start_local_ = false;
   bool snapshot_too_old_ = false;
   bool snapshot_ageless_ = false;
@@ -613,105 +480,6 @@ class Txn {
   TxnId id_;
   FailureKind failure_ = FailureKind::kNone;
   std::optional<ConflictInfo> conflict_;
-};
-
-// One for each writer process. Borrows storage and reader, which must outlive it, as it must its
-// Txns.
-//
-// The row locks of a commit are kept until the stream has reached its version, at most for
-// kLockLingerMax: the next local transaction on such a row that starts at the local version then
-// sees the commit, instead of losing certification against it.
-class TxnManager : public storage_client::StreamObserver {
- public:
-  static constexpr std::chrono::milliseconds kLockLingerMax{1000};
-
-  // What may hold back the collection of old versions: a snapshot beyond either is ended, its reads
-  // fail with kBelowHorizon (72000). 0: no limit.
-  struct SnapshotLimits {
-    std::chrono::milliseconds age_max{std::chrono::hours(1)};
-    uint64_t versions_max = 100'000'000;  // behind the stream
-  };
-
-  TxnManager(storage_client::Storage* storage, buffer_pool::Reader* reader, SnapshotLimits limits);
-  TxnManager(storage_client::Storage* storage, buffer_pool::Reader* reader)
-      : TxnManager(storage, reader, SnapshotLimits()) {}
-  ~TxnManager() override;
-
-  std::unique_ptr<Txn> Begin(const TxnOptions& options);
-
-  // Writes this incarnation's name where every writer finds it (system table kWritersTable), so
-  // that a conflict can name the winner. Once after the incarnation was allocated.
-  Status RegisterWriter(std::chrono::milliseconds timeout);
-  // Blocks until the other writers know the leader's present version, so that their statements see
-  // a change of the catalog even if they take no round. A silent writer is waited for about a
-  // second.
-  void AwaitWriters();
-  // The name of an incarnation's writer; empty when it is not known. Cached; may read.
-  std::string WriterName(Incarnation incarnation);
-
-  // Position of the applied stream.
-  Version LocalVersion() const { return storage_->local_version(); }
-  // Version of the oldest snapshot in use; LocalVersion() when none is.
-  Version OldestSnapshot() const;
-  // The same after those that exceed the limits were ended: what is promised to the members. Ages
-  // count from the call that first met the snapshot.
-  Version ReadFloor(env::MonotonicTime now);
-
-  storage_client::Storage* storage() { return storage_; }
-  buffer_pool::Reader* reader() { return reader_; }
-  LocalTables& local_tables() { return *local_tables_; }
-  // Sets where transactions that begin from here on spill. Without it they stay in memory.
-  void set_workspace(spill::Workspace* workspace) { workspace_ = workspace; }
-  spill::Workspace* workspace() const { return workspace_; }
-  // Null removes it.
-  void set_observer(TxnObserver* observer) { observer_ = observer; }
-  LockTable& locks() { return locks_; }
-  size_t active() const { return active_.size(); }
-  // Returns what this writer has committed to user tables since the last call.
-  WriteCounts TakeWriteCounts() { return std::exchange(write_counts_, {}); }
-  const CommitCounts& counts() const { return counts_; }
-  HotRows& hot_rows() { return hot_rows_; }
-
-  void OnApplied(const wire::StreamRequest&) override {}
-  void OnAdvanced(Version up_to) override;
-  void OnGap(Version new_base) override { OnAdvanced(new_base); }
-
- private:
-  friend class CommitSharing;
-  friend class Txn;
-  // Locks of a transaction that committed at `version`, above the stream.
-  struct Lingering {
-    Version version;
-    TxnId txn;
-    std::unique_ptr<LockTable::Owner> owner;
-    env::TimerId timer = env::TimerId::kNone;
-    env::Loop* loop = nullptr;
-  };
-  void Linger(std::unique_ptr<LockTable::Owner> owner, Version version, const TxnId& txn);
-  // Releases all its locks: at once, or of very many some in each turn of the loop.
-  void Release(env::Loop* loop, std::unique_ptr<LockTable::Owner> owner, Version committed,
-               const TxnId& txn);
-  storage_client::Storage* const storage_;
-  const std::unique_ptr<LocalTables> local_tables_;
-  buffer_pool::Reader* const reader_;  // local_tables_, in front of the reader that was given
-  spill::Workspace* workspace_;
-  TxnObserver* observer_ = nullptr;
-  LockTable locks_;
-  std::vector<Txn*> implicit_holders_;  // of row locks that are not in locks_
-  std::list<Lingering> lingering_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  struct Active {
-    Version snapshot;                          // 0 = none yet
-    std::optional<env::MonotonicTime> met_at;  // by ReadFloor
-  };
-  const SnapshotLimits limits_;
-  std::map<Txn*, Active> active_;
-  std::unordered_map<Incarnation, std::string> writer_names_;
-  WriteCounts write_counts_;
-  CommitCounts counts_;
-  HotRows hot_rows_;
-  SharingWaiters sharing_waiters_;
-  uint64_t feed_pages_ = 0;  // the last number that named a transaction's pages
 };
 
 // System tables that belong to this layer; the catalog's own start above (docs/formats/catalog.md).

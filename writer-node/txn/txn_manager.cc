@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "common/env/fiber.h"
+#include "common/env/loop_lock.h"
 #include "common/locks/client.h"
 #include "writer-node/spill/workspace.h"
 #include "writer-node/txn/in_slices.h"
@@ -71,7 +72,22 @@ void TxnManager::Release(env::Loop* loop, std::unique_ptr<LockTable::Owner> owne
   });
 }
 
+// The stream counts a version before its observers have applied it. Only a fiber that runs without
+// the lock could notice that, so it gets the end of the last batch instead.
+Version TxnManager::LocalVersion() const {
+  if (!env::LoopLockReleased()) return storage_->local_version();
+  if (const Version applied(applied_.load(std::memory_order_acquire)); applied) return applied;
+  const env::LockedSection locked;
+  return storage_->local_version();
+}
+
+void TxnManager::OnGap(Version new_base) {
+  env::PauseOtherLoops();  // the catalog hears of the gap after this
+  OnAdvanced(new_base);
+}
+
 void TxnManager::OnAdvanced(Version up_to) {
+  applied_.store(up_to.value(), std::memory_order_release);
   for (auto it = lingering_.begin(); it != lingering_.end();) {
     if (it->version > up_to) {
       ++it;
@@ -123,8 +139,9 @@ void TxnManager::AwaitWriters() {
 }
 
 Version TxnManager::OldestSnapshot() const {
+  env::PauseOtherLoops();
   Version oldest = storage_->local_version();
-  for (const auto& [txn, active] : active_) {
+  for (const Txn* txn : active_) {
     if (txn->snapshot_too_old_) continue;
     // Members judge a base exactly only while it is not below the horizon.
     const uint64_t base = txn->buffer_->oldest_base();
@@ -135,21 +152,22 @@ Version TxnManager::OldestSnapshot() const {
     }
     if (txn->outer_snapshot_) oldest = std::min(oldest, txn->outer_snapshot_);
     if (!txn->has_snapshot()) continue;
-    oldest = std::min(oldest, active.snapshot);
+    oldest = std::min(oldest, txn->held_snapshot_);
   }
   return oldest;
 }
 
 Version TxnManager::ReadFloor(env::MonotonicTime now) {
+  env::PauseOtherLoops();
   const uint64_t local = storage_->local_version().value();
-  for (auto& [txn, active] : active_) {
+  for (Txn* txn : active_) {
     if (txn->locker_ != nullptr) txn->locker_->RenewBases();
     if (!txn->has_snapshot()) continue;
-    if (!active.met_at) active.met_at = now;
+    if (!txn->held_since_) txn->held_since_ = now;
     const bool old = !txn->snapshot_ageless_ && limits_.age_max.count() > 0 &&
-                     now - *active.met_at >= limits_.age_max;
+                     now - *txn->held_since_ >= limits_.age_max;
     const bool behind =
-        limits_.versions_max > 0 && active.snapshot.value() + limits_.versions_max < local;
+        limits_.versions_max > 0 && txn->held_snapshot_.value() + limits_.versions_max < local;
     // Its reads fail from here on, so the versions that only it needs may go. A commit that reads
     // no more is still decided by certification.
     txn->snapshot_too_old_ |= old || behind;

@@ -89,6 +89,7 @@ std::vector<AuditLog::Entry> AuditLog::EntriesOfPlan(const planner::Plan& plan,
 void AuditLog::LogPlan(const Portal& portal, const planner::Plan& plan,
                        const catalog::CatalogSnapshot& catalog, std::optional<size_t>* start) {
   if (!Enabled()) return;
+  env::HoldLoopLock();
   StartOrRestart(start);
   Write(EntriesOfPlan(plan, catalog, planner::CommandName(plan.command)), TextOfPortal(portal),
         &portal);
@@ -114,6 +115,7 @@ void AuditLog::LogUtility(const Portal& portal) {
   if (Selected().empty() || statement.kind == parser::StatementKind::kCopy) return;
   const AuditClass found = AuditClassOf(statement);
   if (!Selected().Has(found)) return;
+  env::HoldLoopLock();
   const std::string command = UtilityCommandOf(statement);
   std::vector<Entry> entries;
   if (found != AuditClass::kMisc && found != AuditClass::kMiscSet) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/session/audit/log_text.h"
 #include "writer-node/session/audit/session_log.h"
 #include "writer-node/session/session_manager.h"
@@ -24,6 +25,7 @@ LockWaitLog::~LockWaitLog() {
 }
 
 void LockWaitLog::BeginStatement() {
+  const env::MayLockSection section;
   if (!session_.settings.Bool(SettingId::kLogLockWaits) || timer_ != env::TimerId::kNone) return;
   loop_ = &env::CurrentFiberLoop();
   SampleLater();

@@ -1,6 +1,7 @@
 // All lines have the level info, because warnings that repeat are folded.
 #include "writer-node/session/audit/session_log.h"
 
+#include "common/env/loop_lock.h"
 #include "writer-node/session/admission/rule_check.h"
 #include "writer-node/session/audit/audit_class.h"
 #include "writer-node/session/audit/log_text.h"
@@ -149,6 +150,7 @@ void LogClientStatement(const SessionParts& session, const Portal& portal) {
       (level != "mod" || found != AuditClass::kWrite)) {
     return;
   }
+  env::HoldLoopLock();
   const std::string_view text = TextOfPortal(portal);
   const bool secret = MaySetPassword(text);
   const LongField statement(secret ? WithoutSecrets(text) : std::string(text));

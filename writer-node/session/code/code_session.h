@@ -60,6 +60,7 @@ class CodeSession final : public plpgsql::Host, public ddl::CodeServices, public
   uint64_t NoticeMark() override { return notices_ | session_.audit_.position() << kNoticeBits; }
   void RetractNotices(uint64_t mark) override;
 
+  bool needs_loop_lock() const override { return false; }
   sql::SqlStatus BeforeCommit() override;
   void AfterTransaction(bool committed) override { deferred_triggers = nullptr; }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/env/loop_lock.h"
 #include "writer-node/session/session.h"
 
 namespace borealis::session {
@@ -88,6 +89,7 @@ pooling::Progress PooledSession::CurrentProgress(bool committing) {
 }
 
 void PooledSession::Report() {
+  const env::LockedSection locked;
   state_.AppendChanges(&notes_);
   const pooling::Progress now = CurrentProgress(/*committing=*/false);
   if (now.intents != reported_.intents || now.block != reported_.block ||

@@ -40,7 +40,9 @@ bool FreesResources(const parser::Statement& statement) {
 }
 
 sql::SqlStatus CheckStatementCount(const Usage& usage, int64_t limit, const std::string& tenant) {
-  if (limit < 0 || usage.statements < limit) return {};
+  if (limit < 0) return {};
+  env::HoldLoopLock();  // until the statement is counted
+  if (usage.statements < limit) return {};
   return sql::SqlStatus("53400", "too many statements of this " + tenant + " are running")
       .WithDetail("borealis." + tenant + "_statement_limit is " + std::to_string(limit) + ".");
 }
@@ -181,6 +183,7 @@ sql::SqlStatus ConnectionWork::CheckKeptMemory(const parser::Statement& statemen
 }
 
 sql::SqlStatus ConnectionWork::Admit(const parser::Statement& statement) {
+  const env::MayLockSection section;
   SQL_RETURN_IF_ERROR(CheckKeptMemory(statement));
   if (admitted_ || FreesResources(statement)) return {};
   SQL_RETURN_IF_ERROR(

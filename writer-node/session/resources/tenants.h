@@ -18,8 +18,8 @@ struct Usage {
   std::atomic<int64_t> file_bytes = 0;
   // Until then the time on side threads has been given out. Only a role's is used.
   std::atomic<env::Duration::rep> side_time_booked_until = 0;
+  std::atomic<int64_t> statements = 0;
   // Guarded by the loop lock.
-  int64_t statements = 0;
   size_t side_threads = 0;
 };
 
