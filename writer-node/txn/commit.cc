@@ -142,8 +142,6 @@ void Txn::OnCommitted(const CommitResult& result) {
 }
 
 Status Txn::PassGates() {
-  const env::MayLockSection section;
-  if (options_.gate != nullptr) env::HoldLoopLock();
   if (sharing_ != nullptr) sharing_->GatherGuests();
   const Status own = options_.gate != nullptr ? options_.gate->BeforeCommit(id()) : Status::Ok();
   const Status guests = sharing_ != nullptr ? sharing_->AwaitGates() : Status::Ok();
@@ -162,8 +160,12 @@ Result<CommitResult> Txn::Commit() {
     return CommitResult{};
   }
   if (sharing_ != nullptr && sharing_->is_guest()) return CommitAsGuest();
-  Status allowed = PassGates();
-  if (allowed.ok()) allowed = CheckLocksAtCommit();
+  Status allowed;
+  {
+    const env::LockedSection locked;
+    allowed = PassGates();
+    if (allowed.ok()) allowed = CheckLocksAtCommit();
+  }
   if (!allowed.ok()) {
     Rollback();
     return allowed;

@@ -172,7 +172,9 @@ bool Locker::NeedsRow(ByteView key, wire::LockKind kind, bool protect) {
   }
   const bool is_greatest = queued_.empty() || key > queued_.rbegin()->first;
   const auto queued = is_greatest ? queued_.end() : queued_.find(key);
-  return (queued == queued_.end() || queued->second < kind) && !client_->Covers(owner_, key, kind);
+  if (queued != queued_.end() && queued->second >= kind) return false;
+  const bool holds_no_row = complete_ && tables_[table].rows_cost == 0;
+  return holds_no_row || !client_->Covers(owner_, key, kind);
 }
 
 void Locker::SetIncomplete(TableId table) {

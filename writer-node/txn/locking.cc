@@ -408,7 +408,6 @@ Status Txn::LockOptimisticRows() {
 }
 
 Status Txn::CheckLocksAtCommit() {
-  const env::LockedSection locked;
   if (locker_ == nullptr) return Status::Ok();
   RETURN_IF_ERROR(options_.waits ? AwaitLocks() : LockOptimisticRows());
   locker_->PrepareRenewedBases();

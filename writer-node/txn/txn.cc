@@ -121,9 +121,11 @@ void Txn::ReadPast(std::function<Result<Version>()> version) {
   if (reads_past()) options_.read_only = true;
 }
 
-// The lock is held from choosing the version to noting it, or the read floor could pass it.
+// The loop lock must not change hands between choosing the version and noting it, or the read floor
+// could pass it. It is either held throughout, or not needed.
 Status Txn::TakeSnapshot() {
-  const env::LockedSection locked;
+  const env::MayLockSection section;
+  if (!start_local_ || reads_past()) env::HoldLoopLock();
   if (reads_past()) {
     if (!had_snapshot()) {
       ASSIGN_OR_RETURN(snapshot_, past_version_());
@@ -134,7 +136,7 @@ Status Txn::TakeSnapshot() {
   }
   RETURN_IF_ERROR(AwaitLocks());
   if (start_local_) {
-    snapshot_ = manager_->storage_->local_version();
+    snapshot_ = manager_->LocalVersion();
     snapshot_state_ = SnapshotState::kLocal;
   } else if (shortcut_ != Shortcut::kNone) {
     snapshot_ = ShortcutVersion();

@@ -77,7 +77,6 @@ void TxnManager::Release(env::Loop* loop, std::unique_ptr<LockTable::Owner> owne
 Version TxnManager::LocalVersion() const {
   if (!env::LoopLockReleased()) return storage_->local_version();
   if (const Version applied(applied_.load(std::memory_order_acquire)); applied) return applied;
-  const env::LockedSection locked;
   return storage_->local_version();
 }
 
