@@ -287,6 +287,7 @@ void AsioStreamCore::Flush() {
 }
 
 void AsioStreamCore::WaitWritable() {
+  deferred_read_.Transmit();  // so that no other thread is inside the socket object
   waiting_writable_ = true;
   socket_.async_wait(
       asio::ip::tcp::socket::wait_write,

@@ -1,6 +1,7 @@
 // Polling, receiving and sending happen without the lock; handlers, tasks and fibers run with it.
 #include "common/env/group_member.h"
 
+#include <algorithm>
 #include <asio/post.hpp>
 
 #include "common/base/check.h"
@@ -13,6 +14,9 @@ namespace {
 
 // A prime, so that the samples do not fall into step with a load that repeats itself.
 constexpr uint32_t kLocksPerSample = 61;
+// Requests leave at the end of a turn, and answers are read after it. If a turn ran all sessions
+// that a batch of verdicts has woken, the other loops would soon have nothing to do.
+constexpr size_t kFibersPerTurnMax = 16;
 constexpr int kSpinsBeforeYield = 1000;
 
 thread_local GroupMember* current_member = nullptr;
@@ -50,7 +54,9 @@ bool GroupMember::RunTurn() {
   loop_.TakeRemote(shared.posted);
   for (int i = 0; i < kPostedRoundsPerTurn && !(shared.posted.empty() && pinned_.empty()); ++i) {
     RunRound(shared.posted);
+    const bool is_long = pinned_.size() > kFibersPerTurnMax;
     RunPinned();
+    if (is_long) break;
     loop_.TakeRemote(shared.posted);
   }
   for (int i = 0; i < kTurnEndRoundsPerTurn && !shared.turn_end.empty(); ++i) {
@@ -71,7 +77,7 @@ bool GroupMember::HasTasks() const {
 // If another loop waits for the lock, this one sends its answers now rather than after all its
 // fibers have run. The two then alternate between SQL and system calls.
 void GroupMember::RunPinned() {
-  for (size_t n = pinned_.size(); n > 0; --n) {
+  for (size_t n = std::min(pinned_.size(), kFibersPerTurnMax); n > 0; --n) {
     RunRound(shared_->posted);  // they may have been posted before this fiber was woken
     Task task = std::move(pinned_.front());
     pinned_.pop_front();

@@ -213,8 +213,9 @@ SnapshotPtr Catalog::ViewOf(const SnapshotPtr& snapshot, Oid database) {
 
 Result<SnapshotPtr> Catalog::At(Version version) {
   const env::MayLockSection section;
+  const bool is_ahead = version > manager_->LocalVersion();
   if (!loaded_) RETURN_IF_ERROR(Load(kStreamWait));
-  if (version > manager_->LocalVersion()) {
+  if (is_ahead) {
     RETURN_IF_ERROR(manager_->storage()->WaitForLocal(version, kStreamWait));
     if (!loaded_) RETURN_IF_ERROR(Load(kStreamWait));
   }

@@ -75,6 +75,7 @@ sql::SqlStatus DdlHost::BeforeCommit() {
   // A transaction that has written nothing has neither filled nor created such a table.
   if (!has_on_commit_actions_ || !txn()->has_writes()) return {};
   env::HoldLoopLock();
+  SQL_RETURN_IF_ERROR(context_.functions().CheckCancel());
   if (executor::HasDeferredChecks(txn())) {
     SQL_ASSIGN_OR_RETURN(const catalog::SnapshotPtr snapshot, ExactCatalog());
     SQL_RETURN_IF_ERROR(

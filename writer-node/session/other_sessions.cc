@@ -104,7 +104,7 @@ sql::SqlStatus Session::RequireNoSessionsIn(const catalog::DatabaseDescriptor& d
 }
 
 catalog::ActivityRow Session::Activity() {
-  env::PauseOtherLoops();
+  if (loop_number_ != env::LoopNumber()) env::PauseOtherLoops();
   catalog::ActivityRow row;
   row.pid = client_.pid;
   row.user = client_.user;

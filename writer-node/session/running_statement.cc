@@ -40,8 +40,8 @@ env::Duration RunningStatement::End() {
 // The first reason counts, but termination overrides the others.
 void RunningStatement::Interrupt(Reason reason) {
   env::PauseOtherLoops();
-  if (!running_ || (cancelled() && reason != Reason::kTerminate)) return;
-  reason_ = reason;
+  if (!running_) return;
+  if (!cancelled() || reason == Reason::kTerminate) reason_ = reason;
   event_.NotifyAll();
   if (block_.lock_holder() != nullptr) block_.lock_holder()->Cancel();
 }

@@ -30,6 +30,8 @@ class Session::CommitHooks final : public TransactionHooks {
     if (session_->block_.txn()->has_writes()) commit_began_ = Now();
     if (!executor::HasDeferredChecks(session_->block_.txn())) return {};
     env::HoldLoopLock();
+    // The checks begin a statement, which makes the transaction forget a cancel.
+    SQL_RETURN_IF_ERROR(session_->statement_.CancelStatus());
     SetLockTimeouts(session_->settings_, session_->block_.txn());
     return executor::CheckDeferredConstraints(
         session_->MakeExecContext(session_->StatementCatalog(), nullptr, false));

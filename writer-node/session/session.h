@@ -197,6 +197,7 @@ class Session final : private StatementRunner {
 
   SessionManager* const manager_;
   const Services& services_;
+  const size_t loop_number_ = env::LoopNumber();
   pgwire::Connection connection_;
   ClientIdentity client_;
   Settings settings_;

@@ -21,6 +21,7 @@ void LocalTables::Add(TableId table, const Txn* creator) {
 }
 
 void LocalTables::Drop(TableId table) {
+  if (!Holds(table)) return;
   env::PauseOtherLoops();
   tables_.erase(table);
 }

@@ -71,8 +71,9 @@ bool Txn::MayReuseSnapshot() const {
 
 void Txn::ReuseSnapshot() {
   if (!MayReuseSnapshot()) return;
+  const Version local = manager_->LocalVersion();
   snapshot_state_ = SnapshotState::kStrong;
-  MoveSnapshot(std::max({snapshot_, LockVersion(), manager_->storage_->local_version()}));
+  MoveSnapshot(std::max({snapshot_, LockVersion(), local}));
   buffer_->ResolvePending(snapshot_);
 }
 

@@ -76,6 +76,7 @@ sql::SqlStatus CodeSession::BeforeCode(const planner::Plan& plan) {
 sql::SqlStatus CodeSession::BeforeCommit() {
   if (deferred_triggers == nullptr) return {};
   env::HoldLoopLock();
+  SQL_RETURN_IF_ERROR(session_.statement_.CancelStatus());
   const executor::ExecContext context = session_.MakeExecContext(Catalog(), nullptr, false);
   SQL_RETURN_IF_ERROR(executor::FireDeferredTriggers(context, /*all=*/true));
   return executor::CheckDeferredConstraints(context);
