@@ -9,6 +9,7 @@
 #include "chaos/workload/checked_workload.h"
 #include "chaos/workload/pacing.h"
 #include "chaos/workload/tables.h"
+#include "common/env/idle_priority.h"
 #include "common/env/thread.h"
 
 namespace borealis::chaos {
@@ -56,12 +57,22 @@ bool AwaitMoment(const WorkloadRun& run, env::MonotonicTime moment) {
   return false;
 }
 
+// SCRAM costs a client milliseconds of processor time. Many logins at once would hold up this
+// program's other clients, and that would count as the cluster's latency.
+void LogInWhenIdle(RovingSession* session) {
+  env::Thread("login", [session] {
+    env::RunOnlyWhenIdle();
+    session->Get();
+  }).Join();
+}
+
 void RunClient(WorkloadRun& run, CheckedWorkload& workload, Traffic& traffic, int client) {
   const env::Clock& clock = env::SystemClock();
   const bool surges = client >= run.options.clients;
   if (surges && !AwaitMoment(run, traffic.surge_from)) return;
   env::SeededRandom random(run.options.seed * 1000 + static_cast<uint64_t>(client));
   RovingSession session(run.options, static_cast<size_t>(client));
+  if (surges && run.options.rate > 0) LogInWhenIdle(&session);
   if (session.Get() != nullptr && (!surges || clock.Monotonic() < traffic.surge_until)) {
     traffic.connected++;
   }
