@@ -29,7 +29,7 @@ def check_answers(session, queries):
 def check(cluster, generated):
     with cluster.connect(1) as admin:
         admin.query("CREATE DATABASE helped")
-    with cluster.connect(1, database="helped") as session:
+    with cluster.connect(1, database="helped", timeout=600) as session:
         pq.create_tables(session, ROWS)
         session.query("CREATE TABLE many AS SELECT 42 AS n FROM generate_series(1, 3000); ANALYZE")
         # A scan runs on the writer once the transaction has changed one of its rows.
