@@ -1,11 +1,11 @@
 """Short statements, which run mostly without the loop lock, beside all that has to pause them."""
 
-import contextlib
 import random
 import threading
 from collections.abc import Callable
 
-from pgclient import Connection, PgError
+from loops import sqlstate_of
+from pgclient import Connection
 from processes import Background, ProcessCluster
 
 SCHEMA = """
@@ -113,7 +113,5 @@ class Rush:
         with self.connect() as waiter:
             waiter.query("SET statement_timeout = 1")
             for _ in range(5):
-                with contextlib.suppress(PgError):
-                    waiter.query("UPDATE tally SET n = 1 WHERE id = 2")
-                    raise AssertionError("a locked row was updated")
+                assert sqlstate_of(waiter, "UPDATE tally SET n = 1 WHERE id = 2") == "57014"
         holder.query("ROLLBACK")
