@@ -2,7 +2,7 @@
 # Knows nothing of writers: storage nodes evaluate pushed-down filters with it.
 borealis_module(sql
   DEPS base
-  PRIVATE_EXTERNAL openssl cctz icu stemmer crypt
+  PRIVATE_EXTERNAL openssl cctz icu stemmer crypt xml
   TEST_DEPS testing)
 borealis_fuzzer(sql_codec_fuzz SOURCES codec_fuzz.cc DEPS sql)
 borealis_fuzzer(sql_text_fuzz SOURCES text_fuzz.cc DEPS sql)

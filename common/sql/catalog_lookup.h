@@ -54,6 +54,7 @@ enum class DefinitionKind : uint8_t {
   kIndex,
   kConstraint,
   kView,
+  kViewTree,  // pg_rewrite.ev_action
   kRule,
   kOwnedSequence,
   kPartitionKey,

@@ -166,8 +166,7 @@ constexpr std::string_view kPostgresTypes =
     "tsmultirange tsquery tsrange tstzmultirange tstzrange tsvector txid_snapshot unknown uuid "
     "varbit varchar void xid xid8 xml ";
 
-constexpr std::string_view kMissingOverloads[] = {"age(xid)",
-                                                  "bit(bit, integer, boolean)",
+constexpr std::string_view kMissingOverloads[] = {"bit(bit, integer, boolean)",
                                                   "bpchar(character, integer, boolean)",
                                                   "interval(interval, integer)",
                                                   "numeric(numeric, integer)",

@@ -198,9 +198,9 @@ Status CheckFormat(ByteReader* in) {
 }  // namespace
 
 void EncodeRow(uint32_t schema_version, std::span<const RowColumn> columns, const Datum* values,
-               Bytes* out) {
+               Bytes* out, int32_t stamp) {
   constexpr size_t kValueBytes = 12;  // with its head, unless it is long
-  size_t count = 0, bytes = kValueBytes;
+  size_t count = stamp != 0 ? 1 : 0, bytes = 2 * kValueBytes;
   bool sorted = true;
   for (size_t i = 0; i < columns.size(); ++i) {
     if (!values[i].is_null()) ++count;
@@ -219,13 +219,17 @@ void EncodeRow(uint32_t schema_version, std::span<const RowColumn> columns, cons
   };
   if (sorted) {
     for (size_t i = 0; i < columns.size(); ++i) put(i);
-    return;
+  } else {
+    std::vector<size_t> order(columns.size());
+    for (size_t i = 0; i < order.size(); ++i) order[i] = i;
+    std::sort(order.begin(), order.end(),
+              [&](size_t a, size_t b) { return columns[a].id < columns[b].id; });
+    for (size_t i : order) put(i);
   }
-  std::vector<size_t> order(columns.size());
-  for (size_t i = 0; i < order.size(); ++i) order[i] = i;
-  std::sort(order.begin(), order.end(),
-            [&](size_t a, size_t b) { return columns[a].id < columns[b].id; });
-  for (size_t i : order) put(i);
+  if (stamp == 0) return;
+  const Datum value = Datum::Int(stamp);
+  PutVarint(out, uint64_t{kStampColumn.value()} << 3 | FormOf(value));
+  PutValue(value, out);
 }
 
 RowDecoder::RowDecoder(std::span<const RowColumn> wanted, std::span<const uint32_t> slots) {

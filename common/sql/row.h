@@ -26,10 +26,13 @@ struct RowColumn {
   Datum missing = {};
 };
 
+// Holds the stamp of the transaction that wrote a row, as an integer. No column has so high an id.
+inline constexpr ColumnId kStampColumn{(1U << 18) - 1};
+
 // Appends a row. columns and values are parallel; columns in any order of id. Requires values of
-// the kinds of their types.
+// the kinds of their types. A stamp of 0 is none.
 void EncodeRow(uint32_t schema_version, std::span<const RowColumn> columns, const Datum* values,
-               Bytes* out);
+               Bytes* out, int32_t stamp = 0);
 
 // Decodes the wanted columns of a row: prepared once for each plan, used for each row.
 class RowDecoder {

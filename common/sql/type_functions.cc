@@ -4,6 +4,7 @@
 #include "common/sql/geometry/shapes.h"
 #include "common/sql/ranges/range.h"
 #include "common/sql/search/tsvector.h"
+#include "common/sql/types/xml.h"
 
 namespace borealis::sql {
 namespace {
@@ -90,6 +91,13 @@ constexpr Entry kEntries[] = {
     {kTsquery, "tsquery", {3612, 3613, 3641, 3640}, "iiii"},
     {kCitext, "citext", {8010, 8011, 8012, 8013}, "iiss"},
     {kHstore, "hstore_", {8014, 8015, 8016, 8017}, "iiii"},
+    {kVector, "vector_", {8040, 8041, 8042, 8043}, "iiii", true},
+    {kHalfvec, "halfvec_", {8044, 8045, 8046, 8047}, "iiii", true},
+    {kSparsevec, "sparsevec_", {8048, 8049, 8050, 8051}, "iiii", true},
+    {kLtree, "ltree_", {8052, 8053, 8054, 8055}, "iiii"},
+    {kLquery, "lquery_", {8056, 8057, 8058, 8059}, "iiii"},
+    {kLtxtquery, "ltxtq_", {8060, 8061, 8062, 8063}, "iiii"},
+    {kXml, "xml_", {2893, 2894, 2898, 2899}, "siss"},
     {kAnyRange, "range_", {3834, 3835, 3836, 3837}, "ssss", true},
     {kAnyMultirange, "multirange_", {4231, 4232, 4233, 4234}, "ssss", true},
     {kAnyCompatibleRange, "anycompatiblerange_", {5094, 5095, 0, 0}, "ss", true},

@@ -141,6 +141,27 @@ Status TlsCore::NotePeer() {
   return Status::Ok();
 }
 
+tls::Handshake TlsCore::Describe() const {
+  tls::Handshake out;
+  out.version = SSL_get_version(ssl_.get());
+  out.cipher = SSL_get_cipher_name(ssl_.get());
+  out.cipher_bits = SSL_get_cipher_bits(ssl_.get(), nullptr);
+  if (!ClientName()) return out;
+  const auto take = [](char* text) {
+    std::string copy = text != nullptr ? text : "";
+    OPENSSL_free(text);
+    return copy;
+  };
+  const X509* certificate = SSL_get0_peer_certificate(ssl_.get());
+  out.subject = take(X509_NAME_oneline(X509_get_subject_name(certificate), nullptr, 0));
+  out.issuer = take(X509_NAME_oneline(X509_get_issuer_name(certificate), nullptr, 0));
+  if (BIGNUM* serial = ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr)) {
+    out.serial = take(BN_bn2dec(serial));
+    BN_free(serial);
+  }
+  return out;
+}
+
 std::optional<std::string> TlsCore::ClientName() const {
   X509* certificate = SSL_get0_peer_certificate(ssl_.get());
   if (certificate == nullptr || SSL_is_init_finished(ssl_.get()) != 1 ||

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/pki/openssl.h"
+#include "common/tls/client_certificate.h"
 #include "common/tls/context.h"
 #include "common/tls/tls_stream.h"
 
@@ -35,6 +36,7 @@ class TlsCore : public std::enable_shared_from_this<TlsCore> {
   const Session* session() const { return has_session_ ? &session_ : nullptr; }
   // Returns the common name of a SQL client's verified certificate.
   std::optional<std::string> ClientName() const;
+  tls::Handshake Describe() const;
 
   // The BIO's side.
   int Take(char* out, int n);

@@ -37,6 +37,7 @@ class TlsStream : public env::Stream {
 
   const Session* session() const { return core_->session(); }
   std::optional<std::string> ClientName() const { return core_->ClientName(); }
+  Handshake Describe() const { return core_->Describe(); }
 
  private:
   const std::shared_ptr<TlsCore> core_;
@@ -74,6 +75,11 @@ const Session* SessionOf(env::Stream& stream) {
 std::optional<std::string> ClientCertificateName(env::Stream& stream) {
   const auto* tls = dynamic_cast<const TlsStream*>(&stream);
   return tls == nullptr ? std::nullopt : tls->ClientName();
+}
+
+Handshake HandshakeOf(env::Stream& stream) {
+  const auto* tls = dynamic_cast<const TlsStream*>(&stream);
+  return tls == nullptr ? Handshake() : tls->Describe();
 }
 
 Status FiberUpgrade(std::unique_ptr<env::Stream>* stream, std::shared_ptr<const Material> material,

@@ -135,6 +135,7 @@ sql::SqlResult<BoundCopyStmt> BindCopyStmt(const parser::CopyStmt& copy,
       const catalog::TablePtr table = binder.RequireTable(name);
       binder.NoteLock(table, wire::LockKind::kAccessShare);
       CheckCopyRelation(*table, copy.from);
+      out.relation = table->oid;
       out.options = BindCopyOptions(copy, CopiedColumns(copy, *table), table.get());
       if (copy.from) {
         out.options.keep_carriage_returns =

@@ -10,6 +10,7 @@
 namespace borealis::binder {
 
 struct BoundCopyStmt {
+  catalog::Oid relation = 0;  // 0 for a query
   CopyFileOptions options;
   std::vector<sql::Type> field_types;  // COPY FROM
   // COPY FROM: an INSERT whose source columns are the fields. COPY TO: what yields the rows.

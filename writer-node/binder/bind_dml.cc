@@ -76,6 +76,7 @@ std::unique_ptr<BoundModify> BindUpdateStmt(Binder& binder, const parser::Update
   // RETURNING sees the new row in place of the old one.
   Scope returning(outer);
   out->new_columns = AddTargetRow(binder, *out, &returning);
+  returning.relations.back().written = true;
   returning.relations.insert(returning.relations.end(), scope.relations.begin() + 1,
                              scope.relations.end());
   const auto own = static_cast<ptrdiff_t>(returning.unqualified.size());
@@ -170,6 +171,7 @@ std::vector<BoundColumn> AddTargetRow(Binder& binder, const BoundModify& modify,
   }
   binder.AddRowRelation(modify.table, alias, columns, scope, true);
   scope->relations.back().table_oid = modify.table_oid;
+  if (!proposed && !columns.empty()) scope->relations.back().first_column = columns[0].id;
   RelationRead& read = binder.reads_.emplace_back();
   read.table = modify.table;
   read.role = binder.check_as_;

@@ -8,6 +8,7 @@
 #include "writer-node/binder/bind_query.h"
 #include "writer-node/binder/bind_variables.h"
 #include "writer-node/binder/policies.h"
+#include "writer-node/binder/system_columns.h"
 #include "writer-node/binder/views.h"
 #include "writer-node/catalog/past.h"
 #include "writer-node/catalog/view_definition.h"
@@ -38,9 +39,13 @@ ScopeColumn ScopeColumnOf(const From& from, const catalog::TableDescriptor* tabl
   return out;
 }
 
-ScopeRelation RelationOf(const From& from, const parser::Alias& alias) {
+ScopeRelation RelationOf(From& from, const parser::Alias& alias) {
   ScopeRelation relation;
   relation.alias = from.alias;
+  if (from.kind == FromKind::kTable) {
+    relation.from = &from;
+    relation.first_column = from.columns[0].id;
+  }
   relation.table = from.table != nullptr ? from.table : from.view;
   const catalog::TableDescriptor* table = relation.table.get();
   if (table != nullptr && alias.name.empty()) relation.schema = table->schema;
@@ -273,8 +278,12 @@ void Binder::BindFromList(const std::vector<parser::FromPtr>& list, Scope* scope
 
 FromPtr Binder::BindFrom(const parser::FromItem& item, Scope* scope, Query* query) {
   switch (item.kind) {
-    case parser::FromKind::kTable:
-      return BindFromTable(*this, static_cast<const parser::FromTable&>(item), scope, query);
+    case parser::FromKind::kTable: {
+      const auto& table = static_cast<const parser::FromTable&>(item);
+      FromPtr from = BindFromTable(*this, table, scope, query);
+      if (table.sample) BindTableSample(*this, *table.sample, scope, from.get());
+      return from;
+    }
     case parser::FromKind::kSubquery:
       return BindFromSubquery(*this, static_cast<const parser::FromSubquery&>(item), scope, query);
     case parser::FromKind::kFunction:

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/system_columns.h"
 
 namespace borealis::binder {
 namespace {
@@ -179,7 +180,12 @@ void AddDependentKeys(Binder& binder, const Scope& scope, Query* query) {
   ForEachGroupedExpr(query, [&](ExprPtr* e) { CollectColumns(*binder.out_, **e, &used); });
   for (const ScopeRelation& relation : scope.relations) {
     if (!IsKeyGrouped(relation, grouped)) continue;
-    for (const ScopeColumn& column : relation.columns) {
+    std::vector<ScopeColumn> columns = relation.columns;
+    if (relation.from != nullptr && ReadsStamps(*relation.from)) {
+      const BoundColumn& stamp = relation.from->columns.back();
+      columns.push_back({stamp.name, stamp.id, stamp.type});
+    }
+    for (const ScopeColumn& column : columns) {
       ExprPtr value = sql::MakeColumn(static_cast<uint32_t>(column.id), column.type);
       if (used.count(column.id) == 0 || PositionOfKey(*query, *value) >= 0) continue;
       query->group_by.push_back({binder.NewColumn(nullptr, column.name), std::move(value), true});

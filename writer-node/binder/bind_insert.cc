@@ -224,6 +224,7 @@ std::unique_ptr<BoundModify> BindInsertStmt(Binder& binder, const parser::Insert
   system.unqualified.push_back({"xmax", out->xmax, {sql::oid::kXid, -1}});
   Scope returning(&system);
   out->new_columns = AddTargetRow(binder, *out, &returning);
+  returning.relations.back().written = true;
   out->returning = BindReturningList(binder, insert.returning, &returning);
   return out;
 }

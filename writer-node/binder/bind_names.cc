@@ -5,7 +5,9 @@
 #include "writer-node/binder/bind_expr_internal.h"
 #include "writer-node/binder/bind_variables.h"
 #include "writer-node/binder/system_calls.h"
+#include "writer-node/binder/system_columns.h"
 #include "writer-node/catalog/privileges.h"
+#include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/parser/parser.h"
 
 namespace borealis::binder {
@@ -76,7 +78,11 @@ const ScopeRelation* Binder::FindRelation(const std::string& schema, const std::
 
 ExprPtr Binder::BindSystemColumn(const ScopeRelation& relation, const std::string& name,
                                  int location) {
-  if (name != "tableoid") Unsupported("the system column \"" + name + "\"", location);
+  if (name != "tableoid" && catalog::RelationKindOf(*relation.table) == 'v')
+    Fail("42703", "column \"" + name + "\" does not exist", location);
+  const bool of_row =
+      (name == "ctid" || name == "xmin") && open_policies_.empty() && !options_.defines_policy;
+  if (name != "tableoid" && !of_row) Unsupported("the system column \"" + name + "\"", location);
   if (relation.table != nullptr && view_ == nullptr && stored_expressions_ == 0 &&
       table_oids_read_.insert(relation.table->oid).second) {
     // Its partition says something about each column of a row.
@@ -85,6 +91,7 @@ ExprPtr Binder::BindSystemColumn(const ScopeRelation& relation, const std::strin
       all.columns.push_back(column.id);
     out_->privileges.push_back(std::move(all));
   }
+  if (of_row) return (name == "ctid" ? BindCtid : BindXmin)(*this, relation, location);
   if (relation.table_oid >= 0)
     return ReadColumn({name, relation.table_oid, {sql::oid::kOid, -1}}, location);
   return sql::MakeConst({sql::oid::kOid, -1}, sql::Datum::Int(relation.table->oid));

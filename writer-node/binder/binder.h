@@ -36,6 +36,7 @@ struct BindOptions {
   std::string temp_schema = {};
   // The text comes from the catalog. The right to use its names was checked when it was stored.
   bool stored_text = false;
+  bool defines_policy = false;
   // The variables of the function whose statement this is; may be null.
   Variables* variables = nullptr;
   // Replaces calls of simple SQL functions by their bodies. Not for what is printed or stored.

@@ -94,6 +94,10 @@ struct ScopeRelation {
   // On the nullable side of an outer join: a column that is NULL only in the rows that it adds.
   int present = -1;
   int table_oid = -1;  // the column that holds `tableoid`; -1 if that is a constant
+  // Where the other system columns come from, as far as that is known.
+  From* from = nullptr;
+  int first_column = -1;  // of the table's whole row
+  bool written = false;   // it is the new row in RETURNING
 };
 
 struct Scope;

@@ -42,6 +42,7 @@ struct Statement {
   int next_column_id = 0;                          // ids below are taken
   std::vector<std::string> search_path;
   bool calls_volatile = false;  // a function that must not run twice
+  bool reads_ctid = false;
   CodeUse code;
   std::vector<CursorKey> cursor_keys;
   std::vector<NamedObject> names;

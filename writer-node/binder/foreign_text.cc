@@ -13,6 +13,8 @@ namespace {
 // for more than its tables, or run a query that they are given.
 constexpr std::string_view kActingFunctions[] = {"borealis.backtrack",
                                                  "pg_cancel_backend",
+                                                 "pg_stat_reset",
+                                                 "pg_stat_reset_single_table_counters",
                                                  "pg_stat_statements_reset",
                                                  "pg_terminate_backend",
                                                  "set_config",
@@ -21,6 +23,7 @@ constexpr std::string_view kActingFunctions[] = {"borealis.backtrack",
 
 bool UsesCallersRights(std::string_view name) {
   return std::ranges::count(kActingFunctions, name) > 0 || name.starts_with("pg_logical_slot_") ||
+         name == "pg_stat_get_activity" || name.starts_with("pg_stat_get_backend_") ||
          name.find("replication_slot") != std::string_view::npos;
 }
 

@@ -10,6 +10,7 @@
 #include "writer-node/binder/binder_impl.h"
 #include "writer-node/binder/bound_walk.h"
 #include "writer-node/binder/guard.h"
+#include "writer-node/binder/system_columns.h"
 #include "writer-node/binder/views.h"
 #include "writer-node/catalog/past.h"
 #include "writer-node/catalog/privileges.h"
@@ -155,7 +156,7 @@ void RestrictRows(Binder& binder, From* from, char command, bool reads) {
     for (auto& [name, condition] : policies.Conditions(each, /*with_check=*/false, from->columns))
       sql::SplitConjuncts(std::move(condition), &all);
   }
-  from->filter = PartsForIndexes(all);
+  if (!IsSampled(*from)) from->filter = PartsForIndexes(all);
   from->policy = sql::MakeAnd(std::move(all));
 }
 
@@ -216,6 +217,7 @@ sql::SqlResult<catalog::ViewDefinition> DefinePolicyCondition(const catalog::Tab
   const auto& view = static_cast<const parser::CreateViewStmt&>(*parsed.front().statement);
   BindOptions own = options;
   own.text = text;
+  own.defines_policy = true;
   auto bound = BindViewDefinition(*view.query, view.name.location, own);
   if (bound.ok()) return std::move(bound->definition);
   sql::SqlError& error = bound.status().mutable_error();

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "writer-node/binder/bind_triggers.h"
+#include "writer-node/binder/system_columns.h"
 #include "writer-node/binder/views.h"
 
 namespace borealis::binder {
@@ -23,6 +24,7 @@ std::string WhyNotUpdatable(const Query& query) {
   const From* only = query.from.size() == 1 ? query.from[0].get() : nullptr;
   const bool table = only != nullptr && only->kind == FromKind::kTable &&
                      only->table->kind == catalog::RelationKind::kTable && !only->table->is_virtual;
+  if (table && IsSampled(*only)) return "containing TABLESAMPLE";
   if (table || (only != nullptr && only->view != nullptr)) return "";
   return "that do not select from a single table or view";
 }
@@ -47,6 +49,7 @@ ViewTarget::ViewTarget(Binder& binder, catalog::TablePtr view, BoundModify* modi
 }
 
 std::vector<ViewTarget::Column> ViewTarget::TakeBase(FromPtr table, BoundModify* modify) {
+  if (ReadsStamps(*table)) Unsupported("changing rows through a view that reads xmin");
   table_ = std::move(table);
   table_row_ = table_->columns;
   modify->table = table_->view != nullptr ? table_->view : table_->table;

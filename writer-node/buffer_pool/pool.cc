@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/io_counts.h"
 #include "common/base/test_build.h"
 #include "common/base/work_context.h"
 #include "common/env/give_way.h"
@@ -113,6 +114,7 @@ bool Pool::GetCached(Version version, ByteView key, std::optional<Bytes>* value)
   if (!cache->Get(version, key, &held)) return false;
   *value = held;
   metrics_.hits->Add();
+  CountIo(&IoCounts::pool_hits);
   return true;
 }
 
@@ -122,6 +124,7 @@ Result<std::optional<Bytes>> Pool::Get(Version version, ByteView key) {
   if (version > pages().applied() && pages().Holds(key)) RETURN_IF_ERROR(AwaitStream(version));
   if (std::optional<ByteView> held; cache_->Get(version, key, &held)) {
     metrics_.hits->Add();
+    CountIo(&IoCounts::pool_hits);
     return std::optional<Bytes>(held);
   }
   metrics_.misses->Add();
@@ -147,6 +150,7 @@ Result<std::vector<std::optional<Bytes>>> Pool::MultiGet(Version version,
     values.emplace_back(held);
   }
   metrics_.hits->Add(values.size() - missing.size());
+  CountIo(&IoCounts::pool_hits, values.size() - missing.size());
   if (!missing.empty()) RETURN_IF_ERROR(Fetch(version, keys, missing, &values));
   return values;
 }
@@ -197,6 +201,7 @@ Status Pool::ScanBorrowed(Version version, const ScanSpec& spec, BorrowedPage* p
   }
   if (!cache_->Scan(version, spec, page)) return ScanMissed(version, spec, page);
   metrics_.hits->Add();
+  CountIo(&IoCounts::pool_hits);
   return Status::Ok();
 }
 

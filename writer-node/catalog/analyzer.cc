@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/checksum.h"
+#include "common/sql/io.h"
 #include "writer-node/catalog/encoding.h"
 #include "writer-node/catalog/index_entries.h"
 #include "writer-node/catalog/statistics.h"
@@ -16,7 +17,6 @@ constexpr size_t kCommonValuesMax = 20;
 constexpr size_t kHistogramParts = 32;
 constexpr size_t kGroupColumnsMax = 4, kColumnGroupsMax = 16;
 constexpr std::chrono::seconds kLevelWait{1};
-constexpr uint32_t kPageRows = 1024;
 
 constexpr std::chrono::seconds kAutoInterval{20};
 constexpr std::chrono::milliseconds kAutoPause{2};  // between pages
@@ -187,7 +187,7 @@ Status ScanToAnalyze(txn::Txn* txn, const TableDescriptor& table, const IndexDes
   txn::ScanSpec spec;
   spec.start = wire::MakeKeyPrefix(wire::Keyspace::kUser, table.id, index.id);
   spec.end = wire::PrefixEnd(spec.start);
-  spec.rows_max = kPageRows;
+  spec.rows_max = kAnalyzedPageRows;
   for (bool more = true; more;) {
     // No answer depends on these rows, so a serializable transaction need not record them.
     ASSIGN_OR_RETURN(const txn::ScanPage page, txn->Scan(spec, txn::ReadRecord::kByCaller));
@@ -281,8 +281,11 @@ Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,
     std::vector<Bytes> values = sample.Take(i);
     if (values.empty()) continue;
     std::sort(values.begin(), values.end());
-    AppendColumnStatistics(table.columns[i], Summarize(values, static_cast<double>(sample.rows())),
-                           &encoded);
+    const auto rows = static_cast<double>(sample.rows());
+    ColumnStatistics summary = Summarize(values, rows);
+    if (const std::optional<double> declared = DeclaredDistinct(table.columns[i]))
+      summary.distinct = std::clamp(*declared < 0 ? -*declared * rows : *declared, 1.0, rows);
+    AppendColumnStatistics(table.columns[i], summary, &encoded);
     RETURN_IF_ERROR(between_pages());
   }
   encoded += of_indexes;
@@ -331,7 +334,12 @@ Status AutoAnalyzer::Analyze(Oid database, TableId table_id) {
   const TablePtr table = snapshot->ForDatabase(database)->FindTable(table_id);
   if (table == nullptr) return Status::Ok();
   RETURN_IF_ERROR(AnalyzeTable(txn.get(), *table, PacedBy(*catalog_->manager())));
-  return txn->Commit().status();
+  RETURN_IF_ERROR(txn->Commit().status());
+  const int64_t now = env::CurrentFiberLoop().clock().Wall().time_since_epoch().count();
+  catalog_->usage()->Add(
+      database,
+      {.oid = table->oid, .auto_analyses = 1, .auto_analyzed_at = now - sql::kPostgresEpochMicros});
+  return Status::Ok();
 }
 
 }  // namespace borealis::catalog

@@ -8,6 +8,8 @@
 
 namespace borealis::catalog {
 
+inline constexpr uint32_t kAnalyzedPageRows = 1024;
+
 // Reads all rows of a table that has storage, and stores statistics from a sample of them as part
 // of `txn`. They conflict with no DML. `between_pages` may pause, and ends the work by an error.
 Status AnalyzeTable(txn::Txn* txn, const TableDescriptor& table,

@@ -29,6 +29,11 @@ BuiltinExtension Native(std::string_view name, std::string_view version, std::st
   return {name, version, comment, NativeExtensionScript(name)};
 }
 
+BuiltinExtension OfLevel3(BuiltinExtension extension) {
+  extension.needs_level3 = true;
+  return extension;
+}
+
 }  // namespace
 
 std::span<const BuiltinExtension> BuiltinExtensions() {
@@ -38,10 +43,12 @@ std::span<const BuiltinExtension> BuiltinExtensions() {
       {"btree_gist", "1.7", "operator classes of scalar types for GiST"},
       Native("citext", "1.6", "text that is compared without regard to case"),
       Native("hstore", "1.8", "sets of keys with values"),
+      OfLevel3(Native("ltree", "1.2", "paths of labels in a tree")),
       Native("pg_trgm", "1.6", "similarity of texts by trigrams"),
       Native("pgcrypto", "1.3", "digests, password hashes and random values"),
       Native("unaccent", "1.1", "removal of accents"),
       Native("uuid-ossp", "1.1", "generators of UUIDs"),
+      OfLevel3(Native("vector", "0.8.0", "vectors and their distances")),
       {"pgaudit", "1.7", "audit log by role and class of statement", "", "", "postgres"},
       {"pg_stat_statements", "1.10",
        "track planning and execution statistics of all SQL statements executed"},

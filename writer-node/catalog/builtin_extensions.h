@@ -17,6 +17,7 @@ struct BuiltinExtension {
   std::string_view schema = {};  // if it has to be in a certain one
   // The role whose members may create it. Empty: everybody with CREATE on the database.
   std::string_view role = {};
+  bool needs_level3 = false;  // release 0.2 lacks its types
 };
 
 // To add one, add its entry in builtin_extensions.cc.

@@ -77,6 +77,8 @@ Status Catalog::Bootstrap(const BootstrapOptions& options) {
 }
 
 Status Catalog::Start(const BootstrapOptions& options) {
+  // The first transaction must know whether to stamp its rows.
+  RETURN_IF_ERROR(manager_->storage()->LevelInForce(options.timeout).status());
   RETURN_IF_ERROR(Bootstrap(options));
   RETURN_IF_ERROR(Load(options.timeout));
   return DropOrphanedTemporarySchemas();

@@ -15,8 +15,10 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/env/fiber.h"
+#include "common/env/latched.h"
 #include "common/wire/sequences.h"
 #include "writer-node/catalog/snapshot.h"
+#include "writer-node/catalog/usage.h"
 #include "writer-node/storage_client/storage.h"
 #include "writer-node/txn/txn.h"
 
@@ -117,6 +119,7 @@ class Catalog : public storage_client::StreamObserver {
   void OnGap(Version new_base) override;
 
   txn::TxnManager* manager() { return manager_; }
+  env::Latched<UsageStore>& usage() { return usage_; }
 
  private:
   struct Published {
@@ -164,6 +167,7 @@ class Catalog : public storage_client::StreamObserver {
   IdRange table_ids_;
   IdRange oids_;
   uint64_t row_ids_ = 0;
+  env::Latched<UsageStore> usage_;
   // What ForTxn made last of a transaction's own DDL. The transaction keeps it.
   struct Overlay {
     uint64_t writes = 0;  // Txn::system_writes() then

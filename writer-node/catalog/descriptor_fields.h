@@ -101,6 +101,7 @@ void Fields(V& v, ColumnDescriptor*) {
   v(4, &ColumnDescriptor::storage);
   v(5, &ColumnDescriptor::acl);
   v(6, &ColumnDescriptor::comment);
+  v(7, &ColumnDescriptor::options);
   v(60, &ColumnDescriptor::local);
 }
 

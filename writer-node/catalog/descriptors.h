@@ -54,7 +54,8 @@ struct ColumnDescriptor {
   std::string comment = {};
   TypeLink link = {};
 
-  bool local = true;  // false: the table has it only because a parent does
+  bool local = true;                     // false: the table has it only because a parent does
+  std::vector<NamedValue> options = {};  // pg_attribute.attoptions; from level 3 on
 
   sql::Type type() const { return link != nullptr ? *link : sql::Type{type_oid, typmod}; }
   friend bool operator==(const ColumnDescriptor&, const ColumnDescriptor&) = default;

@@ -38,6 +38,15 @@ CREATE FUNCTION regexp_split_to_table(citext, citext, text DEFAULT '') RETURNS S
   AS $$SELECT pg_catalog.regexp_split_to_table($1::text, $2::text, 'i' || $3)$$;
 )sql";
 
+constexpr std::string_view kVectorAggregates = R"sql(
+CREATE AGGREGATE sum(vector) (sfunc = vector_add, stype = vector);
+CREATE AGGREGATE sum(halfvec) (sfunc = halfvec_add, stype = halfvec);
+CREATE AGGREGATE avg(vector)
+  (sfunc = vector_accum, stype = float8[], initcond = '{0}', finalfunc = vector_avg);
+CREATE AGGREGATE avg(halfvec)
+  (sfunc = halfvec_accum, stype = float8[], initcond = '{0}', finalfunc = halfvec_avg);
+)sql";
+
 std::string DeclareNativeFunction(std::string_view name, const sql::Function& f) {
   constexpr std::string_view kVolatilities[] = {" IMMUTABLE", " STABLE", " VOLATILE"};
   std::string parameters;
@@ -60,6 +69,7 @@ std::map<std::string_view, std::string> MakeNativeScripts() {
     if (extension.empty()) continue;
     scripts[extension] += DeclareNativeFunction(f.name.substr(extension.size() + 1), f);
   }
+  scripts["vector"] += kVectorAggregates;
   return scripts;
 }
 

@@ -79,9 +79,9 @@ const IndexCodec& TableCodec::index(IndexId id) const {
   CheckFailed("the table has the index", __FILE__, __LINE__);
 }
 
-Bytes TableCodec::EncodeRow(const sql::Datum* row) const {
+Bytes TableCodec::EncodeRow(const sql::Datum* row, int32_t stamp) const {
   Bytes out;
-  sql::EncodeRow(table_->schema_version, row_columns_, row, &out);
+  sql::EncodeRow(table_->schema_version, row_columns_, row, &out, stamp);
   return out;
 }
 

@@ -82,7 +82,7 @@ class TableCodec {
   const IndexCodec& index(IndexId id) const;  // requires that it exists; the primary one too
 
   Bytes PrimaryKey(const sql::Datum* row) const { return primary_.Key(row); }
-  Bytes EncodeRow(const sql::Datum* row) const;
+  Bytes EncodeRow(const sql::Datum* row, int32_t stamp = 0) const;
   // Requires an index without expressions or a predicate.
   IndexEntry Entry(const IndexDescriptor& index, const sql::Datum* row) const;
   // Returns the entry of a row whose index columns have these values.

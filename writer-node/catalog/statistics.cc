@@ -1,5 +1,7 @@
 #include "writer-node/catalog/statistics.h"
 
+#include <cstdlib>
+
 #include "common/sql/collation.h"
 #include "common/sql/key.h"
 
@@ -97,6 +99,23 @@ Bytes StatisticsKeyOf(const sql::Type& type, const sql::Datum& value) {
   Bytes cut = key.substr(0, kValueBytesMax);
   PutU32BE(&cut, static_cast<uint32_t>(sql::HashDatum(type, value)));
   return cut;
+}
+
+std::optional<sql::Datum> ValueOfStatisticsKey(const sql::Type& type, ByteView key) {
+  sql::Datum value;
+  if (key.size() > kValueBytesMax || !sql::DecodeKeyColumn({type}, &key, &value).ok() ||
+      value.is_null()) {
+    return std::nullopt;
+  }
+  return value;
+}
+
+std::optional<double> DeclaredDistinct(const ColumnDescriptor& column) {
+  for (const NamedValue& option : column.options) {
+    const double value = std::strtod(option.value.c_str(), nullptr);
+    if (option.name == "n_distinct" && value != 0) return value;
+  }
+  return std::nullopt;
 }
 
 Bytes EncodeTableStatistics(const TableDescriptor& table, uint64_t rows) {

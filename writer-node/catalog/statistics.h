@@ -39,6 +39,11 @@ struct GroupStatistics {
 // sql::IsKeyType(type).
 Bytes StatisticsKeyOf(const sql::Type& type, const sql::Datum& value);
 
+// Returns the value of such bytes; none if it was cut short, or its type's keys cannot be read.
+std::optional<sql::Datum> ValueOfStatisticsKey(const sql::Type& type, ByteView key);
+// Returns the column's option n_distinct, in which a negative number is a share of the rows.
+std::optional<double> DeclaredDistinct(const ColumnDescriptor& column);
+
 // Starts the encoding of a table's statistics; AppendColumnStatistics() continues it.
 Bytes EncodeTableStatistics(const TableDescriptor& table, uint64_t rows);
 void AppendColumnStatistics(const ColumnDescriptor& column, const ColumnStatistics& statistics,

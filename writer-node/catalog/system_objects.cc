@@ -24,6 +24,8 @@ constexpr std::string_view kClosedToPublic[] = {"pg_catalog.pg_authid",
                                                 "pg_catalog.pg_statistic",
                                                 "pg_catalog.pg_statistic_ext_data",
                                                 "pg_catalog.pg_user_mapping",
+                                                "pg_stat_reset",
+                                                "pg_stat_reset_single_table_counters",
                                                 "pg_stat_statements_reset"};
 constexpr std::string_view kForStatisticsRole[] = {"pg_catalog.pg_backend_memory_contexts",
                                                    "pg_catalog.pg_shmem_allocations"};

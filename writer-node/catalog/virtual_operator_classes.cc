@@ -173,6 +173,12 @@ constexpr OperatorClassEntry kOperatorClassEntries[] = {
     {11060, "hash", "hash_hstore_ops", 11560, sql::oid::kHstore, true, "hstore"},
     {11061, "gin", "gin_trgm_ops", 11561, 25, false, "pg_trgm"},
     {11062, "gist", "gist_trgm_ops", 11562, 25, false, "pg_trgm"},
+    {11063, "btree", "vector_ops", 11563, sql::oid::kVector, true, "vector"},
+    {11064, "btree", "halfvec_ops", 11564, sql::oid::kHalfvec, true, "vector"},
+    {11065, "btree", "sparsevec_ops", 11565, sql::oid::kSparsevec, true, "vector"},
+    {11066, "btree", "ltree_ops", 11566, sql::oid::kLtree, true, "ltree"},
+    {11067, "gist", "gist_ltree_ops", 11567, sql::oid::kLtree, true, "ltree"},
+    {11068, "gist", "gist__ltree_ops", 11568, sql::oid::kLtree + 1, true, "ltree"},
 };
 
 // Returns the type, or the base type of a domain.

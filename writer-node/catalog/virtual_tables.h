@@ -13,6 +13,7 @@
 #include "common/sql/datum.h"
 #include "writer-node/catalog/replication_rows.h"
 #include "writer-node/catalog/snapshot.h"
+#include "writer-node/catalog/usage_rows.h"
 
 namespace borealis::sql {
 class SessionContext;
@@ -137,6 +138,9 @@ struct VirtualContext {
   std::function<sql::SqlResult<std::vector<IndexBuildRow>>()> index_builds;
   std::function<sql::SqlResult<std::vector<SlotRow>>()> slots;
   std::function<sql::SqlResult<std::vector<SlotUserRow>>()> slot_users;
+  UsageSource* usage = nullptr;
+  // Says by position which columns are read, unless it is empty.
+  std::vector<bool> needed = {};
   // Called now and then while rows are made: there may be very many.
   std::function<void()> give_way;
 };

@@ -4,8 +4,10 @@
 
 #include "common/sql/row.h"
 #include "common/sql/user_types.h"
+#include "writer-node/catalog/format_level.h"
 #include "writer-node/ddl/columns.h"
 #include "writer-node/ddl/expressions.h"
+#include "writer-node/ddl/options.h"
 #include "writer-node/ddl/rows.h"
 #include "writer-node/ddl/sequences.h"
 
@@ -202,6 +204,15 @@ SqlStatus SetStatistics(Context& c, TableDescriptor* table, const parser::AlterC
   if (command.number > kTargetMax) c.host().Warn("22023", "lowering statistics target to 10000");
   column->statistics_target = std::min(command.number, kTargetMax);
   return {};
+}
+
+SqlStatus ChangeColumnOptions(Context& c, TableDescriptor* table,
+                              const parser::AlterCommand& command) {
+  SQL_ASSIGN_OR_RETURN(ColumnDescriptor * column, RequireColumn(table, command.name));
+  if (command.action == parser::AlterAction::kResetColumnOptions)
+    return ResetOptions(command.options, &column->options);
+  SQL_RETURN_IF_ERROR(catalog::RequireLevel3(*c.txn()->storage(), "set an option of a column"));
+  return SetOptions("column", command.options, &column->options);
 }
 
 SqlStatus SetStorage(Context&, TableDescriptor* table, const parser::AlterCommand& command) {

@@ -19,6 +19,7 @@ AlterFunction SetIdentity;
 AlterFunction DropIdentity;
 AlterFunction DropExpression;
 AlterFunction SetStatistics;
+AlterFunction ChangeColumnOptions;
 AlterFunction SetStorage;
 
 // Adds a column that a parent has gained, and gives the rows their values for it.

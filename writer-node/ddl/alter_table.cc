@@ -224,6 +224,8 @@ constexpr CommandRule kCommandRules[] = {
     {AlterAction::kResetOptions, "RESET", "rvm", 6, SetTableOptions},
     {AlterAction::kOwner, "OWNER TO", "rvmc", 6, SetTableOwner},
     {AlterAction::kSetStatistics, "ALTER COLUMN ... SET STATISTICS", "rm", 6, SetStatistics},
+    {AlterAction::kSetColumnOptions, "ALTER COLUMN ... SET", "rm", 6, ChangeColumnOptions},
+    {AlterAction::kResetColumnOptions, "ALTER COLUMN ... RESET", "rm", 6, ChangeColumnOptions},
     {AlterAction::kSetStorage, "ALTER COLUMN ... SET STORAGE", "rm", 6, SetStorage},
     {AlterAction::kSetLogged, "SET LOGGED", "r", 6, SetLogged},
     {AlterAction::kSetUnlogged, "SET UNLOGGED", "r", 6, SetLogged},

@@ -15,6 +15,7 @@
 #include "writer-node/catalog/privileges.h"
 #include "writer-node/ddl/ddl.h"
 #include "writer-node/ddl/names.h"
+#include "writer-node/ddl/storable.h"
 
 namespace borealis::ddl {
 
@@ -109,6 +110,7 @@ class Context {
 
   template <typename T>
   SqlStatus Put(T* descriptor) {
+    SQL_RETURN_IF_ERROR(RequireStorable(*txn()->storage(), *descriptor));
     if constexpr (std::is_same_v<T, TableDescriptor>) SQL_RETURN_IF_ERROR(Lock(*descriptor));
     SQL_RETURN_IF_ERROR(Translate(store_.Put(descriptor)));
     return Refresh();

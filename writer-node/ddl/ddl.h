@@ -68,6 +68,7 @@ class Host {
   virtual std::shared_ptr<catalog::IndexBuildRow> ShowIndexBuild() {
     return std::make_shared<catalog::IndexBuildRow>();
   }
+  virtual catalog::TransactionUsage* usage() { return nullptr; }
   virtual bool WriterIsStopping() { return false; }
 
  private:

@@ -188,9 +188,9 @@ class DependentFinder {
   // Finds the users of its types and operator classes, which are built in and so are no members.
   void OfExtension(const catalog::ExtensionDescriptor& extension) {
     const std::string& schema = catalog_.FindSchemaByOid(extension.schema_oid)->name;
-    const sql::TypeInfo* type = sql::FindType(std::string_view(extension.name));
-    if (type != nullptr && sql::ExtensionOfType(type->oid) == extension.name) {
-      OfReferent({Reference::Kind::kType, schema, extension.name, type->oid, type->array});
+    for (const sql::TypeInfo& type : sql::AllTypes()) {
+      if (type.element != 0 || sql::ExtensionOfType(type.oid) != extension.name) continue;
+      OfReferent({Reference::Kind::kType, schema, std::string(type.name), type.oid, type.array});
     }
     if (extension.name != "pg_trgm") return;
     const auto is_trigram = [](const IndexColumn& key) {

@@ -8,6 +8,7 @@
 #include "common/wire/keys.h"
 #include "writer-node/binder/routines.h"
 #include "writer-node/catalog/encoding.h"
+#include "writer-node/catalog/format_level.h"
 #include "writer-node/ddl/code.h"
 #include "writer-node/ddl/drop.h"
 #include "writer-node/ddl/extension_source.h"
@@ -173,6 +174,9 @@ SqlStatus InstallExtension(Context& c, const std::string& name,
                       : "Must be superuser or a member of " + std::string(role_name) +
                             " to create this extension.");
   }
+  if (source.builtin != nullptr && source.builtin->needs_level3)
+    SQL_RETURN_IF_ERROR(
+        catalog::RequireLevel3(*c.txn()->storage(), "create extension " + Quoted(name)));
   ExtensionDescriptor extension{.database = c.database(),
                                 .name = name,
                                 .owner = c.role(),

@@ -46,6 +46,10 @@ SqlStatus CheckMethod(const parser::CreateIndexStmt& statement) {
   const std::string& method = statement.method;
   const bool tree = method == "gist" || method == "spgist";
   if (method == "btree") return {};
+  if (method == "hnsw" || method == "ivfflat") {
+    return sql::FeatureNotSupported("access method " + Quoted(method))
+        .WithHint("Without an index, ORDER BY a distance finds the exact nearest rows.");
+  }
   if (method != "hash" && method != "gin" && method != "brin" && !tree) {
     return {"42704", "access method " + Quoted(method) + " does not exist"};
   }

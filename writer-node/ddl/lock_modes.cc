@@ -18,7 +18,8 @@ wire::LockKind LockModeOfCommand(const parser::AlterCommand& command) {
   const parser::AlterAction action = command.action;
   const bool sets_options = action == kSetOptions || action == kResetOptions;
   if (action == kValidateConstraint || action == kSetStatistics || action == kCluster ||
-      action == kAttachPartition || action == kFinalizeDetach || command.concurrently ||
+      action == kSetColumnOptions || action == kResetColumnOptions || action == kAttachPartition ||
+      action == kFinalizeDetach || command.concurrently ||
       (sets_options && std::ranges::none_of(command.options, ConcernsQueries))) {
     return wire::LockKind::kShareUpdateExclusive;
   }

@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "common/sql/extensions/extension_types.h"
 #include "writer-node/ddl/names.h"
 
 namespace borealis::ddl {
@@ -79,6 +80,8 @@ std::string ExtensionClass(const catalog::CatalogSnapshot& catalog, const std::s
   if (method != "gin" && method != "gist") return "";
   const std::string family = FamilyOf(type);
   if (family == "hstore") return method + "_hstore_ops";
+  if (method == "gist" && family == "ltree") return "gist_ltree_ops";
+  if (method == "gist" && sql::ElementType(type).oid == sql::oid::kLtree) return "gist__ltree_ops";
   const bool scalar =
       sql::IsOrdered(type) && family != "array" && family != "record" && family != "jsonb";
   if (!scalar || catalog.FindExtension("btree_" + method) == nullptr) return "";

@@ -39,6 +39,8 @@ constexpr Parameter kParameters[] = {
     {"table", "vacuum_index_cleanup", 'e'},
     {"table", "vacuum_truncate", 'b'},
     {"table", "columnar", 'b'},
+    {"column", "n_distinct", 'r', -1, INT64_MAX},
+    {"column", "n_distinct_inherited", 'r', -1, INT64_MAX},
     {"view", "check_option", 'e'},
     {"view", "security_barrier", 'b'},
     {"view", "security_invoker", 'b'},
@@ -105,6 +107,9 @@ SqlStatus SetOptions(std::string_view target, const std::vector<parser::Option>&
       if (value == "false" || value == "0" || value == "off") continue;
       return {"0A000", "tables declared WITH OIDS are not supported"};
     }
+    // PostgreSQL keeps this one itself and ignores a given value, but some versions of pg_dump set
+    // it.
+    if (target == "column" && option.name == "pg_attver") continue;
     const bool toast = target == "table" && option.name.starts_with("toast.");
     const std::string name = toast ? option.name.substr(6) : option.name;
     const auto* parameter = std::ranges::find_if(

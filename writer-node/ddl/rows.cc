@@ -330,8 +330,8 @@ SqlStatus RowLoader::Add(sql::Row row) {
         table_, table_.primary.name);
   }
   // Nobody else can see the index, so the write needs neither a row lock nor a check.
-  return c_.Translate(
-      c_.txn()->Put(key, codec_.EncodeRow(row.data()), wire::AccessKind::kWriteUnchecked));
+  return c_.Translate(c_.txn()->Put(key, codec_.EncodeRow(row.data(), c_.txn()->RowStamp()),
+                                    wire::AccessKind::kWriteUnchecked));
 }
 
 SqlStatus RowLoader::Finish() {

@@ -135,6 +135,8 @@ SqlResult<uint64_t> LoadQuery(Context& c, const TableDescriptor& table,
   SQL_RETURN_IF_ERROR(c.RunWith(rights, [&] { return c.host().RunQuery(query, text, add); }));
   SQL_RETURN_IF_ERROR(c.Translate(recorder.Flush()));
   SQL_RETURN_IF_ERROR(loader.Finish());
+  if (catalog::TransactionUsage* usage = c.host().usage())
+    usage->AddChanges(c.catalog(), table, {.inserted = static_cast<int64_t>(rows)});
   return rows;
 }
 

@@ -3,6 +3,7 @@
 #include "common/sql/extensions/extension_types.h"
 #include "common/sql/ranges/range.h"
 #include "common/sql/search/tsvector.h"
+#include "common/sql/types/xml.h"
 #include "common/sql/user_types.h"
 
 namespace borealis::executor {
@@ -11,11 +12,11 @@ namespace {
 using sql::Datum;
 using sql::SqlStatus;
 
-// jsonb and jsonpath start with a version byte, which is the same character in every encoding.
+// Some of these start with a version byte, which is the same character in every encoding.
 bool IsWhollyText(const sql::TypeInfo& type) {
   using namespace sql::oid;
-  for (const sql::TypeOid oid :
-       {kUnknown, kCstring, kPgNodeTree, kRefcursor, kCitext, kJson, kJsonb, kJsonpath}) {
+  for (const sql::TypeOid oid : {kUnknown, kCstring, kPgNodeTree, kRefcursor, kCitext, kJson,
+                                 kJsonb, kJsonpath, kLtree, kLquery, kLtxtquery, kXml}) {
     if (type.oid == oid) return true;
   }
   return type.category == sql::TypeCategory::kString || type.category == sql::TypeCategory::kEnum;

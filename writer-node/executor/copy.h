@@ -36,6 +36,8 @@ class CopyIn {
   virtual sql::SqlStatus Data(ByteView bytes) = 0;
   // Ends the data, and returns the number of rows.
   virtual sql::SqlResult<uint64_t> Finish() = 0;
+  // Sets the numbers of rows that were taken and left out so far.
+  virtual void ReportRows(catalog::Progress* progress) const = 0;
 };
 
 // COPY ... TO STDOUT: one CopyData payload for each row.

@@ -83,6 +83,13 @@ class CopyInImpl final : public CopyIn {
     return rows;
   }
 
+  void ReportRows(catalog::Progress* progress) const override {
+    int64_t inserted = 0;
+    for (const CopyPart& each : parts_) inserted += static_cast<int64_t>(each.state.rows_affected);
+    progress->rows = inserted + static_cast<int64_t>(row_count_);
+    progress->excluded = flushed_rows_ - inserted;
+  }
+
  private:
   // Where a row of the batch came from.
   struct Origin {
@@ -187,6 +194,7 @@ class CopyInImpl final : public CopyIn {
   SqlStatus Flush() {
     if (row_count_ == 0) return {};
     const std::span<Row> batch = std::span(rows_).first(std::exchange(row_count_, 0));
+    flushed_rows_ += std::ssize(batch);
     size_t failed_at = 0;
     SqlStatus status = Insert(batch, &failed_at);
     if (!status.ok()) {
@@ -215,6 +223,7 @@ class CopyInImpl final : public CopyIn {
   sql::IoContext io_;
   std::vector<Row> rows_;  // the batch, followed by rows of NULLs to be used again
   size_t row_count_ = 0;
+  int64_t flushed_rows_ = 0;
   std::vector<Origin> origins_;  // parallel to the batch
   std::string origin_texts_;
   size_t batch_bytes_ = 0;

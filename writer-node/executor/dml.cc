@@ -85,6 +85,7 @@ SqlResult<PlacedChange> DmlOp::OldRow(const Row& input) {
   const auto table = static_cast<catalog::Oid>(input[node_.family_slots[0]].int_value());
   SQL_ASSIGN_OR_RETURN(change.from, targets_.Find(table));
   change.rows.before = input[node_.family_slots[1]].record_value().fields;
+  change.rows.before.resize(change.from->table().columns.size());  // drops the stamp for xmin
   return change;
 }
 

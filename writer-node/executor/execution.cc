@@ -34,7 +34,7 @@ const planner::PointGet* PointTarget(const planner::Plan& plan) {
   }
   const auto* get = static_cast<const planner::PointGet*>(dml->child.get());
   // The keys of a statement with WITH may need what that has not computed yet.
-  if (dml != plan.root.get() || get->table != dml->table) return nullptr;
+  if (dml != plan.root.get() || get->table->id != dml->table->id) return nullptr;
   return get->index == dml->table->primary.id ? get : nullptr;
 }
 
@@ -333,6 +333,7 @@ SqlResult<std::unique_ptr<Execution>> Execution::Start(PlanSource* source) {
     txn::Txn& txn = impl->state.txn();
     const txn::Savepoint savepoint = impl->savepoint;
     notice_mark = impl->notice_mark;
+    impl->state.UncountChanges();
     impl = nullptr;
     txn.RollbackTo(savepoint);
     ++overtaken;

@@ -26,6 +26,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/io_counts.h"
 #include "common/sql/datum.h"
 #include "common/sql/error.h"
 #include "common/sql/session_context.h"
@@ -69,7 +70,9 @@ struct ExecContext {
   planner::Profile* profile = nullptr;  // of EXPLAIN ANALYZE
   CodeHost* code = nullptr;             // runs triggers; may be null if the plan runs no code
   HelperPool* helpers = nullptr;
-  size_t helpers_max = 0;  // so many of its threads may work for one operator
+  size_t helpers_max = 0;                      // so many of its threads may work for one operator
+  catalog::TransactionUsage* usage = nullptr;  // may be null
+  IoCounts* io = nullptr;                      // set if `usage` is
 };
 
 class Execution {

@@ -170,6 +170,7 @@ SqlResult<bool> ForeignKey::VisitChildren(Side side, const std::vector<Row>& key
   const catalog::IndexDescriptor* index = FindChildIndex(side);
   const catalog::IndexCodec& codec =
       index == nullptr ? reader.codec().primary() : reader.codec().index(index->id);
+  reader.usage().Begin(index == nullptr ? IndexId() : index->id);
   RangeWalker walker(&reader, &codec, false);
   if (index == nullptr) {
     walker.Start(Bytes(codec.prefix()), wire::PrefixEnd(codec.prefix()), false);

@@ -20,6 +20,7 @@ IndexLookups::IndexLookups(ExecState* state, const planner::LookupJoin& node)
       selector_(&reader_, reads_entries_only() ? &index_keys_ : nullptr, node.filter.get()) {}
 
 SqlStatus IndexLookups::Start(sql::RowBatch keys, bool many) {
+  reader_.usage().Begin(node_.index, keys.size());
   keys_.resize(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) {
     bool exists = true;
@@ -137,7 +138,7 @@ SqlStatus IndexLookups::ScanRanges(size_t from) {
       spec_.rows_max = first_row_decides ? 1 : stops_at_match_ ? kRowsToFindMatch : kPageRows;
     }
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    const Status read = state_->txn().ScanBorrowed(spec_, txn::ReadRecord::kByCaller, &page_);
+    const Status read = reader_.Scan(spec_, &page_);
     if (!read.ok()) return state_->TxnError(read);
     SQL_RETURN_IF_ERROR(TakePage());
     for (const txn::RowView& row : page_.rows) bytes += row.key.size() + row.value.size();

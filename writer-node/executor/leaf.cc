@@ -91,11 +91,12 @@ class SequenceScanOp final : public Operator {
   bool done_ = false;
 };
 
-catalog::VirtualContext VirtualContextOf(const ExecState& state) {
+catalog::VirtualContext VirtualContextOf(const ExecState& state, const planner::VirtualScan& node) {
   catalog::VirtualContext context;
   if (state.context.virtual_tables != nullptr) context = *state.context.virtual_tables;
   context.catalog = state.context.snapshot.get();
   context.session = state.eval.session;
+  context.needed = node.needed;
   context.give_way = [] { GiveWay(); };
   return context;
 }
@@ -103,7 +104,7 @@ catalog::VirtualContext VirtualContextOf(const ExecState& state) {
 class VirtualScanOp final : public Operator {
  public:
   VirtualScanOp(ExecState* state, const planner::VirtualScan& node)
-      : state_(state), node_(node), reader_(*node.table, VirtualContextOf(*state)) {}
+      : state_(state), node_(node), reader_(*node.table, VirtualContextOf(*state, node)) {}
 
   SqlStatus Open() override {
     position_ = 0;

@@ -132,6 +132,7 @@ class LookupJoinOp final : public PairJoin {
     const bool by_entries =
         node_.index_only && std::ranges::all_of(lookups_.index().columns(), is_decodable);
     const catalog::IndexCodec& index = by_entries ? lookups_.index() : reader.codec().primary();
+    reader.usage().Begin(by_entries ? node_.index : IndexId());
     RangeScan scan(node_, &reader, &index, by_entries, node_.filter.get());
     const Bytes prefix(index.prefix());
     scan.Start({{prefix, wire::PrefixEnd(prefix)}}, false);

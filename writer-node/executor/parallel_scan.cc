@@ -290,6 +290,8 @@ SqlStatus ParallelScan::TakeFirst(ScanPart* part) {
     counts.skipped_segments += piece.counts.skipped_segments;
   }
   if (local) return {};
+  CountIo(&IoCounts::member_reads);
+  reader_.usage().CountFound(piece.counts.rows, /*are_rows=*/true);
   buffered_bytes_ -= piece.reply->size();
   SQL_RETURN_IF_ERROR(part->SetRecords(piece.records, piece.reply));
   if (!fragment_.aggregates) reader_.CountRead(part->records.rows.size());

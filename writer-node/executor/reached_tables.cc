@@ -47,7 +47,11 @@ SqlResult<const catalog::CatalogSnapshot*> ReachTableOrRenew(ExecState* state,
   // A new version may be all that differs: after a sibling's ATTACH, or a new key that references
   // it.
   const catalog::TablePtr now = catalog->FindTable(table.id);
-  if (now != nullptr && (now.get() == &table || *now == table)) return kCurrent;
+  // A scan that reads xmin has a copy of the descriptor, with one more column.
+  const catalog::TableDescriptor& planned = table.columns.back().id == sql::kStampColumn
+                                                ? *state->context.snapshot->FindTable(table.id)
+                                                : table;
+  if (now != nullptr && (now.get() == &planned || *now == planned)) return kCurrent;
   std::vector<catalog::SnapshotPtr>& kept = state->newer_catalogs;
   if (kept.empty() || kept.back() != catalog) kept.push_back(std::move(catalog));
   return kept.back().get();

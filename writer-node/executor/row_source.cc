@@ -36,7 +36,20 @@ void RowReader::CountPage(size_t rows) const {
       (kReadCallCost + kPagedRowCost * static_cast<double>(rows)) * access_.read_factor;
 }
 
-void RowReader::CountFetch(size_t keys) const {
+Status RowReader::Scan(const txn::ScanSpec& spec, txn::BorrowedPage* page) const {
+  const bool are_rows = IsRowKey(spec.start);
+  RETURN_IF_ERROR(usage_.Read(are_rows, [&] {
+    return state_->txn().ScanBorrowed(spec, txn::ReadRecord::kByCaller, page);
+  }));
+  usage_.CountFound(page->rows.size(), are_rows);
+  return Status::Ok();
+}
+
+void RowReader::CountFetch(ByteView first_key,
+                           const std::vector<std::optional<Bytes>>& values) const {
+  const size_t keys = values.size();
+  const auto found = std::ranges::count_if(values, [](const auto& v) { return v.has_value(); });
+  usage_.CountFound(static_cast<size_t>(found), IsRowKey(first_key));
   CountRead(keys);
   state_->read_cost +=
       (kReadCallCost + kFetchedKeyCost * static_cast<double>(keys)) * access_.read_factor;
@@ -51,9 +64,9 @@ SqlStatus RowReader::Decode(ByteView bytes, Row* row) const {
 SqlResult<std::vector<std::optional<Bytes>>> RowReader::Fetch(
     const std::vector<Bytes>& row_keys) const {
   if (row_keys.empty()) return std::vector<std::optional<Bytes>>();
-  auto rows = state_->txn().MultiGet(row_keys);
+  auto rows = usage_.Read(IsRowKey(row_keys[0]), [&] { return state_->txn().MultiGet(row_keys); });
   if (!rows.ok()) return state_->TxnError(rows.status());
-  CountFetch(rows->size());
+  CountFetch(row_keys[0], *rows);
   if (state_->before_images != nullptr) state_->before_images->Restore(row_keys, &*rows);
   return std::move(*rows);
 }
@@ -61,9 +74,10 @@ SqlResult<std::vector<std::optional<Bytes>>> RowReader::Fetch(
 SqlResult<std::vector<std::optional<Bytes>>> RowReader::FetchSome(std::span<const Bytes> row_keys,
                                                                   txn::ReadRecord record) const {
   if (row_keys.empty()) return std::vector<std::optional<Bytes>>();
-  auto rows = state_->txn().GetSome(row_keys, record);
+  auto rows =
+      usage_.Read(IsRowKey(row_keys[0]), [&] { return state_->txn().GetSome(row_keys, record); });
   if (!rows.ok()) return state_->TxnError(rows.status());
-  CountFetch(rows->size());
+  CountFetch(row_keys[0], *rows);
   if (state_->before_images != nullptr) state_->before_images->Restore(row_keys, &*rows);
   return std::move(*rows);
 }
@@ -193,13 +207,13 @@ SqlStatus RangeWalker::Look() {
   // Between the ranges there may be rows of any length that nobody wants.
   spec_.bytes_max = several ? page_rows_ * kBytesForRow : 0;
   if (state->before_images != nullptr) {
-    auto page = state->txn().Scan(spec_, txn::ReadRecord::kByCaller);
+    auto page = reader_->usage().Read(
+        is_primary_, [&] { return state->txn().Scan(spec_, txn::ReadRecord::kByCaller); });
     if (!page.ok()) return state->TxnError(page.status());
     state->before_images->Restore(spec_, &*page);
     page_.Adopt(std::move(*page));
-  } else if (const Status read =
-                 state->txn().ScanBorrowed(spec_, txn::ReadRecord::kByCaller, &page_);
-             !read.ok()) {
+    reader_->usage().CountFound(page_.rows.size(), is_primary_);
+  } else if (const Status read = reader_->Scan(spec_, &page_); !read.ok()) {
     return state->TxnError(read);
   }
   // After the read, which needs the loop lock, so that the page is decoded without it.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 
+#include "writer-node/executor/scan_usage.h"
 #include "writer-node/executor/skip_scan.h"
 #include "writer-node/executor/state.h"
 
@@ -26,6 +27,10 @@ class RowReader {
   // Does the same for a page of a range, and adds to the statement's read cost.
   void CountPage(size_t rows) const;
 
+  // Reads such a page, and records nothing for certification.
+  Status Scan(const txn::ScanSpec& spec, txn::BorrowedPage* page) const;
+  ScanUsage& usage() const { return usage_; }
+
   // *row becomes the table's row.
   SqlStatus Decode(ByteView bytes, Row* row) const;
   // Rows by their keys, in the order of the keys; none where there is no row.
@@ -45,13 +50,15 @@ class RowReader {
   ExecState* state() const { return state_; }
 
  private:
-  void CountFetch(size_t keys) const;
+  bool IsRowKey(ByteView key) const { return key.starts_with(codec_.primary().prefix()); }
+  void CountFetch(ByteView first_key, const std::vector<std::optional<Bytes>>& values) const;
 
   ExecState* const state_;
   const planner::TableAccess& access_;
   const catalog::TableCodec& codec_;
   sql::RowDecoder own_decoder_;  // for an access that is not of a plan
   uint64_t* rows_read_ = nullptr;
+  mutable ScanUsage usage_{state_->context, access_};
 };
 
 // A range of keys, or several, walked in pages; yields the table's rows. The page grows from a few

@@ -26,7 +26,11 @@ class TableScanOp final : public Operator {
   SqlStatus Open() override {
     Bytes prefix(reader_.codec().primary().prefix());
     scan_.Start({{prefix, wire::PrefixEnd(prefix)}}, node_.backward);
-    if (!node_.search) return {};
+    if (!node_.search) {
+      reader_.usage().Begin(IndexId());
+      return {};
+    }
+    reader_.usage().Begin(*node_.search);
     found_.clear();
     rows_.clear();
     position_ = 0;
@@ -80,6 +84,7 @@ class TableScanOp final : public Operator {
     batch_ = std::min(batch_ * 4, kBatchMax);
     position_ = 0;
     SQL_ASSIGN_OR_RETURN(rows_, reader_.FetchSome(found_));
+    reader_.usage().CountFound(rows_.size(), /*are_rows=*/false);
     found_.erase(found_.begin(), found_.begin() + std::ssize(rows_));
     return {};
   }
@@ -118,6 +123,7 @@ class IndexScanOp final : public Operator {
     state_->Release(std::exchange(charged_, 0));
     seen_.clear();
     current_ = 0;
+    reader_.usage().Begin(node_.index);
     for (Part& part : parts_) {
       std::vector<KeyRange> ranges;
       for (const planner::IndexRange* conditions : part.conditions) {
@@ -138,7 +144,8 @@ class IndexScanOp final : public Operator {
     while (current_ < parts_.size()) {
       SQL_ASSIGN_OR_RETURN(const bool more, parts_[current_].scan->Next(row));
       if (!more) {
-        ++current_;
+        if (++current_ < parts_.size())
+          reader_.usage().Begin(parts_[current_].conditions[0]->index);
         continue;
       }
       const auto [key, first] = seen_.insert(reader_.codec().PrimaryKey(row->data()));
@@ -200,6 +207,7 @@ class PointGetOp final : public Operator {
     rows_.clear();
     fetched_ = 0;
     SQL_ASSIGN_OR_RETURN(keys_, PointKeys(state_, node_));
+    reader_.usage().Begin(node_.index, keys_.size());
     SQL_RETURN_IF_ERROR(state_->CertifyReads(node_, keys_));
     const catalog::IndexCodec& index = reader_.codec().index(node_.index);
     if (&index != &reader_.codec().primary()) {

@@ -36,7 +36,7 @@ bool LocksWhatItReads(const planner::Plan& plan) {
   const bool by_key =
       dml->kind == NodeKind::kUpdate || (dml->kind == NodeKind::kDelete && plan.inbound == 0);
   return by_key && !plan.calls_volatile && input.kind == NodeKind::kPointGet &&
-         static_cast<const planner::PointGet&>(input).table == dml->table;
+         static_cast<const planner::PointGet&>(input).table->id == dml->table->id;
 }
 
 // Returns the table of a SELECT ... FOR UPDATE that waits for one row by its key; else null.

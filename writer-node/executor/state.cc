@@ -29,6 +29,21 @@ void ExecState::ResetForTurn() {
   changes = nullptr;
   memory_used_ = 0;
   rows_affected = 0;
+  locator_ = nullptr;
+  UncountChanges();
+}
+
+void ExecState::CountChanges(const catalog::TablePtr& table, const catalog::RelationUsage& rows) {
+  if (context.usage == nullptr) return;
+  context.usage->AddChanges(*context.snapshot, *table, rows);
+  counted_changes_[table].Add(rows);
+}
+
+void ExecState::UncountChanges() {
+  for (auto& [table, rows] : std::exchange(counted_changes_, {})) {
+    std::apply([](auto&... sum) { ((sum = -sum), ...); }, catalog::RelationUsage::Sums(rows));
+    context.usage->AddChanges(*context.snapshot, *table, rows);
+  }
 }
 
 const catalog::TableCodec& ExecState::codec(const catalog::TablePtr& table) {

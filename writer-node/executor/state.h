@@ -11,6 +11,7 @@
 #include "common/sql/batch/row_batch.h"
 #include "common/sql/coerce.h"
 #include "common/sql/expr.h"
+#include "writer-node/binder/row_functions.h"
 #include "writer-node/catalog/row_keys.h"
 #include "writer-node/executor/executor.h"
 #include "writer-node/executor/pushed_filter.h"
@@ -65,7 +66,7 @@ class StatementChanges;
 class BeforeImages;
 struct CteState;
 
-class ExecState : public sql::SubplanRunner {
+class ExecState : public binder::LocatingRunner {
  public:
   ExecState(const planner::Plan& plan, const ExecContext& context);
   ~ExecState() override;
@@ -105,6 +106,9 @@ class ExecState : public sql::SubplanRunner {
   // Before the plan runs again on another snapshot: forgets what the sub-selects answered, and the
   // memory. The operators of the turn before are gone.
   void ResetForTurn();
+  // Adds changed rows to the usage counters, and takes back all that were added.
+  void CountChanges(const catalog::TablePtr& table, const catalog::RelationUsage& rows);
+  void UncountChanges();
 
   // Returns whether the order in which operators work on rows can have no effect.
   bool allows_batches() const { return !plan.calls_volatile && !plan.code.runs; }
@@ -175,6 +179,7 @@ class ExecState : public sql::SubplanRunner {
   SqlResult<bool> Passes(const sql::ExprPtr& condition, const Row& row);
   SqlStatus Bind(const std::vector<planner::ParamBinding>& bindings, const Datum* row);
 
+  binder::RowLocator& locator() override;  // row_locator.cc
   // sql::SubplanRunner
   SqlStatus RunSubplan(const sql::Expr& subplan, sql::EvalContext& context, const Datum* row,
                        Datum* out) override;
@@ -188,6 +193,8 @@ class ExecState : public sql::SubplanRunner {
   std::map<const sql::Expr*, sql::ExprPtr> probed_conditions_;
   std::vector<std::unique_ptr<SubplanState>> subplans_;
   std::vector<std::unique_ptr<CteState>> ctes_;
+  std::map<catalog::TablePtr, catalog::RelationUsage> counted_changes_;
+  std::unique_ptr<binder::RowLocator> locator_;  // made at first use in a turn
   size_t memory_used_ = 0;
   uint32_t slow_checks_ = 0;  // calls of CheckCancelNow()
   uint32_t cancel_calls_ = 0;

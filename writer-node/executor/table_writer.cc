@@ -252,8 +252,8 @@ SqlStatus TableWriter::RequireFree(std::span<const RowChange> changes,
 
 SqlStatus TableWriter::WriteNewKeys(const RowChange& change, Step* step) {
   if (change.after.empty()) return {};
-  SQL_RETURN_IF_ERROR(
-      changes_.Write(step->new_key, codec_.EncodeRow(change.after.data()), step->kind));
+  SQL_RETURN_IF_ERROR(changes_.Write(
+      step->new_key, codec_.EncodeRow(change.after.data(), state_->txn().RowStamp()), step->kind));
   for (EntryChange& entry : step->entries) {
     if (!entry.after) continue;
     if (step->entries.size() > kEntriesWrittenAtOnce) SQL_RETURN_IF_ERROR(state_->CheckCancel());
@@ -408,6 +408,15 @@ SqlResult<std::vector<TableWriter::Step>> TableWriter::PrepareAll(
   return steps;
 }
 
+void TableWriter::Count(const std::vector<Step>& steps) {
+  catalog::RelationUsage rows;
+  for (const Step& step : steps) {
+    ++(step.old_key.empty() ? rows.inserted : step.new_key.empty() ? rows.deleted : rows.updated);
+    if (step.old_key == step.new_key && step.entries.empty()) ++rows.hot_updated;
+  }
+  state_->CountChanges(rules_.table, rows);
+}
+
 SqlStatus TableWriter::WriteAll(std::span<const RowChange> changes, std::vector<Step> steps,
                                 bool known_free, PublishedChanges* published) {
   bool written = false;
@@ -415,6 +424,7 @@ SqlStatus TableWriter::WriteAll(std::span<const RowChange> changes, std::vector<
     SQL_ASSIGN_OR_RETURN(written, TryInsertInBulk(changes, steps));
     if (!written) SQL_RETURN_IF_ERROR(RequireFree(changes, steps));
   }
+  Count(steps);
   if (written && rules_.outbound.empty() && published == nullptr) return {};
   for (current_ = 0; current_ < changes.size(); ++current_) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());

@@ -98,6 +98,7 @@ class TableWriter {
   bool MayInsertInBulk(std::span<const RowChange> changes) const;
   SqlResult<bool> TryInsertInBulk(std::span<const RowChange> changes,
                                   const std::vector<Step>& steps);
+  void Count(const std::vector<Step>& steps);
   SqlStatus NoteReferences(const RowChange& change);
   SqlStatus NoteLostKeys(const RowChange& change);
   ChangeEvents& events();

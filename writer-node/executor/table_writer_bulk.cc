@@ -36,7 +36,8 @@ SqlResult<bool> TableWriter::TryInsertInBulk(std::span<const RowChange> changes,
   ends.reserve(changes.size());
   for (const RowChange& change : changes) {
     SQL_RETURN_IF_ERROR(state_->CheckCancel());
-    sql::EncodeRow(table().schema_version, columns, change.after.data(), &values);
+    sql::EncodeRow(table().schema_version, columns, change.after.data(), &values,
+                   state_->txn().RowStamp());
     ends.push_back(values.size());
   }
   txn::BulkInserter::Batch batch;

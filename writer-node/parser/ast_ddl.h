@@ -176,6 +176,8 @@ enum class AlterAction : uint8_t {
   kDropIdentity,
   kDropExpression,
   kSetStatistics,
+  kSetColumnOptions,
+  kResetColumnOptions,
   kSetStorage,
   kSetLogged,
   kSetUnlogged,

@@ -32,9 +32,17 @@ struct FromItem {
   Alias alias;
 };
 
+struct TableSample {
+  QualifiedName method;
+  std::vector<ExprPtr> args;
+  ExprPtr seed;  // of REPEATABLE; may be null
+  int location = -1;
+};
+
 struct FromTable final : FromItem {
   explicit FromTable(int loc) : FromItem(FromKind::kTable, loc) {}
   RelationName table;
+  std::optional<TableSample> sample;
 };
 
 struct FromSubquery final : FromItem {
@@ -162,6 +170,7 @@ struct ExplainStmt final : Statement {
   bool verbose = false;
   bool costs = true;
   bool timing = false;
+  bool buffers = false;
   bool summary = false;
   ExplainFormat format = ExplainFormat::kText;
   std::shared_ptr<Statement> statement;

@@ -82,9 +82,6 @@ const char* UnsupportedCommandName(::AlterTableType subtype) {
     case AT_AddOf:
     case AT_DropOf:
       return "a typed table";
-    case AT_SetOptions:
-    case AT_ResetOptions:
-      return "an option of a column";
     case AT_SetCompression:
       return "SET COMPRESSION";
     case AT_SetAccessMethod:
@@ -125,6 +122,12 @@ bool ConvertColumnCommand(Converter& c, const ::AlterTableCmd* node, AlterComman
       if (node->name == nullptr) Unsupported("SET STATISTICS of a column given by number");
       out->action = AlterAction::kSetStatistics;
       out->number = As<::Integer>(node->def)->ival;
+      return true;
+    case AT_SetOptions:
+    case AT_ResetOptions:
+      out->action = node->subtype == AT_SetOptions ? AlterAction::kSetColumnOptions
+                                                   : AlterAction::kResetColumnOptions;
+      out->options = c.ConvertOptions(As<::List>(node->def));
       return true;
     case AT_SetStorage:
       out->action = AlterAction::kSetStorage;

@@ -249,8 +249,14 @@ FromPtr Converter::ConvertFrom(const ::Node* node) {
       return ConvertRangeFunction(As<::RangeFunction>(node));
     case T_JoinExpr:
       return ConvertJoin(As<::JoinExpr>(node));
-    case T_RangeTableSample:
-      Unsupported("TABLESAMPLE", As<::RangeTableSample>(node)->location);
+    case T_RangeTableSample: {
+      auto* sample = As<::RangeTableSample>(node);
+      FromPtr out = ConvertFrom(sample->relation);
+      static_cast<FromTable&>(*out).sample =
+          TableSample{ConvertName(sample->method), Expressions(sample->args),
+                      OptionalExpression(sample->repeatable), sample->location};
+      return out;
+    }
     case T_RangeTableFunc:
       Unsupported("XMLTABLE", As<::RangeTableFunc>(node)->location);
     default:
@@ -348,7 +354,9 @@ StatementPtr Converter::ConvertExplain(const ::ExplainStmt* node) {
       summary = BooleanOption(option);
     } else if (name == "format") {
       out->format = ExplainFormatOf(option);
-    } else if (name == "buffers" || name == "settings" || name == "wal") {
+    } else if (name == "buffers") {
+      out->buffers = BooleanOption(option);
+    } else if (name == "settings" || name == "wal") {
       if (BooleanOption(option)) Unsupported("EXPLAIN (" + name + ")", option->location);
     } else {
       Fail("42601", "unrecognized EXPLAIN option \"" + name + "\"", option->location);

@@ -1,4 +1,4 @@
-// The views of the running server: settings, sessions, time zones and statistics.
+// The views of the running server: settings, sessions, statements and time zones.
 #include <algorithm>
 #include <cmath>
 
@@ -27,14 +27,6 @@ void PgSettings(RowMaker& rows) {
 
 const std::string& DatabaseOf(const RowMaker& rows, const ActivityRow& session) {
   return session.database.empty() ? rows.catalog().database().name : session.database;
-}
-
-// Returns whether the current role may see what `role` runs.
-bool SeesWorkOf(const RowMaker& rows, Oid role) {
-  if (rows.context().session == nullptr) return true;
-  if (rows.context().is_confined && rows.context().is_confined()) return false;
-  const RoleAccess access(rows.catalog(), rows.context().session->CurrentRoleOid());
-  return access.HasPrivilegesOf(role) || access.HasPrivilegesOf(kReadAllStatsRoleOid);
 }
 
 constexpr std::string_view kHiddenQuery = "<insufficient privilege>";
@@ -98,17 +90,6 @@ void PgStatProgressCreateIndex(RowMaker& rows) {
   }
 }
 
-void PgStatDatabase(RowMaker& rows) {
-  std::map<std::string, int64_t> sessions;
-  for (const ActivityRow& row : FromAllWriters(rows, rows.context().activity)) {
-    ++sessions[DatabaseOf(rows, row)];
-  }
-  for (const auto& [oid, database] : rows.catalog().databases()) {
-    rows.Add().Int("datid", oid).Str("datname", database->name).ZeroCounters();
-    rows.Int("numbackends", sessions[database->name]);
-  }
-}
-
 void PgPreparedStatements(RowMaker& rows) {
   if (!rows.context().prepared) return;
   for (const PreparedRow& prepared : rows.context().prepared()) {
@@ -141,29 +122,6 @@ void PgTimezones(RowMaker& rows) {
   }
 }
 
-// Serves the views pg_stat[io]_{all,sys,user}_{tables,indexes,sequences}. No access is counted, as
-// in PostgreSQL with track_counts off.
-void PgRelationStatistics(RowMaker& rows) {
-  const std::string& view = rows.table_name();
-  const std::string_view kinds =
-      view.ends_with("tables") ? "rm" : (view.ends_with("indexes") ? "i" : "S");
-  const bool system = view.find("_user_") == std::string::npos;
-  const bool user = view.find("_sys_") == std::string::npos;
-  ForEachRelation(rows, "", "", [&](const RelationEntry& relation) {
-    if (kinds.find(relation.kind) == std::string_view::npos) return;
-    if (!(relation.oid < kFirstUserOid ? system : user)) return;
-    rows.Add().Str("schemaname", relation.schema).ZeroCounters();
-    if (relation.index != nullptr) {
-      rows.Int("relid", relation.table->oid).Str("relname", relation.table->name);
-      rows.Int("indexrelid", relation.oid).Str("indexrelname", relation.name);
-      return;
-    }
-    rows.Int("relid", relation.oid).Str("relname", relation.name);
-    const double live = EstimateRelation(rows.catalog(), relation).rows;
-    if (rows.Has("n_live_tup") && live > 0) rows.Int("n_live_tup", static_cast<int64_t>(live));
-  });
-}
-
 // Serves the views for which no rows would be a wrong answer.
 void Unavailable(RowMaker& rows) {
   rows.Fail(sql::FeatureNotSupported("view " + rows.table_name()));
@@ -171,31 +129,27 @@ void Unavailable(RowMaker& rows) {
 
 }  // namespace
 
+bool SeesWorkOf(const RowMaker& rows, Oid role) {
+  if (rows.context().session == nullptr) return true;
+  if (rows.context().is_confined && rows.context().is_confined()) return false;
+  const RoleAccess access(rows.catalog(), rows.context().session->CurrentRoleOid());
+  return access.HasPrivilegesOf(role) || access.HasPrivilegesOf(kReadAllStatsRoleOid);
+}
+
 std::vector<VirtualSource> ActivitySources() {
   std::vector<VirtualSource> sources = {
       {"pg_settings", PgSettings},
       {"pg_stat_activity", PgStatActivity},
       {"pg_stat_statements", PgStatStatements},
       {"pg_stat_progress_create_index", PgStatProgressCreateIndex},
-      {"pg_stat_database", PgStatDatabase},
       {"pg_prepared_statements", PgPreparedStatements},
       {"pg_cursors", PgCursors},
       {"pg_timezone_names", PgTimezones},
       {"pg_timezone_abbrevs", PgTimezones},
   };
-  for (const char* name :
-       {"pg_stat_all_tables", "pg_stat_sys_tables", "pg_stat_user_tables", "pg_stat_all_indexes",
-        "pg_stat_user_indexes", "pg_stat_xact_all_tables", "pg_stat_xact_sys_tables",
-        "pg_stat_xact_user_tables", "pg_statio_all_tables", "pg_statio_sys_tables",
-        "pg_statio_user_tables", "pg_statio_all_indexes", "pg_statio_user_indexes",
-        "pg_statio_all_sequences", "pg_statio_user_sequences"}) {
-    sources.push_back({name, PgRelationStatistics});
-  }
-  for (const char* name :
-       {"pg_stat_ssl", "pg_stat_gssapi", "pg_stats", "pg_statistic", "pg_config",
-        "pg_hba_file_rules", "pg_backend_memory_contexts", "pg_shmem_allocations",
-        "pg_stat_archiver", "pg_stat_bgwriter", "pg_stat_wal", "pg_stat_slru", "sql_features",
-        "sql_implementation_info", "sql_parts", "sql_sizing", "data_type_privileges"}) {
+  for (const char* name : {"pg_config", "pg_hba_file_rules", "pg_backend_memory_contexts",
+                           "pg_shmem_allocations", "sql_features", "sql_implementation_info",
+                           "sql_parts", "sql_sizing", "data_type_privileges"}) {
     sources.push_back({name, Unavailable});
   }
   return sources;

@@ -264,9 +264,10 @@ void ListExtensionDependencies(const CatalogSnapshot& catalog, const ExtensionDe
     depend(self, {sql::ObjectClass::kExtension, other}, 'n');
   // Its type and operator classes are built in. Without these rows, pg_dump would take them for the
   // user's and try to dump them.
-  const sql::TypeInfo* type = sql::FindType(std::string_view(extension.name));
-  if (type != nullptr && sql::ExtensionOfType(type->oid) == extension.name)
-    depend({sql::ObjectClass::kType, type->oid}, self, 'e');
+  for (const sql::TypeInfo& type : sql::AllTypes()) {
+    if (type.element == 0 && sql::ExtensionOfType(type.oid) == extension.name)
+      depend({sql::ObjectClass::kType, type.oid}, self, 'e');
+  }
   for (const OperatorClassEntry& entry : OperatorClassEntries()) {
     if (entry.extension == extension.name)
       depend({sql::ObjectClass::kOperatorClass, entry.oid}, self, 'e');

@@ -237,6 +237,15 @@ void PgShdepend(RowMaker& rows) {
     for (const auto& [oid, publication] : contents->publications()) {
       DependOnRoles(rows, in, {ObjectClass::kPublication, oid}, publication->owner, {});
     }
+    for (const auto& [oid, routine] : contents->routines()) {
+      DependOnRoles(rows, in, {ObjectClass::kFunction, oid}, routine->owner, routine->acl);
+    }
+    for (const auto& [oid, collation] : contents->collations()) {
+      DependOnRoles(rows, in, {ObjectClass::kCollation, oid}, collation->owner, {});
+    }
+    for (const auto& [oid, extension] : contents->extensions()) {
+      DependOnRoles(rows, in, {ObjectClass::kExtension, oid}, extension->owner, {});
+    }
     for (const auto& [oid, type] : contents->types()) {
       DependOnRoles(rows, in, {ObjectClass::kType, oid}, type->owner, type->acl);
     }

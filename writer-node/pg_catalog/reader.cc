@@ -13,10 +13,11 @@ constexpr size_t kSingleLookupsMax = 64;
 
 std::map<std::string_view, VirtualSource> CollectSources() {
   std::map<std::string_view, VirtualSource> sources;
-  for (const auto family : {RelationSources, PartitionSources, TypeSources, RoutineSources,
-                            AccessSources, DependencySources, ActivitySources, LockSources,
-                            ReplicationSources, InformationTableSources, CodeSources,
-                            InformationConstraintSources, InformationPrivilegeSources}) {
+  for (const auto family :
+       {RelationSources, PartitionSources, TypeSources, RoutineSources, AccessSources,
+        DependencySources, ActivitySources, UsageSources, SessionDetailSources,
+        ColumnStatisticsSources, LockSources, ReplicationSources, InformationTableSources,
+        CodeSources, InformationConstraintSources, InformationPrivilegeSources}) {
     for (const VirtualSource& source : family()) sources[source.name] = source;
   }
   // A misspelt name would leave its table empty.

@@ -28,7 +28,7 @@ class VirtualTableReader {
       : oid_(table.oid), context_(std::move(context)) {}
 
   sql::SqlResult<const Rows*> All();
-  // Returns the rows whose `column` equals `key`. Requires VirtualKeyRank(table, column) > 0.
+  // Returns the rows whose `column` equals `key`. Requires a column of integers or strings.
   sql::SqlResult<const Rows*> Lookup(size_t column, const sql::Datum& key);
 
  private:

@@ -30,7 +30,7 @@ void SetTableClass(RowMaker& rows, const TableDescriptor& table, char kind) {
   rows.Count("relnatts", table.visible_columns() + table.dropped_attnums.size());
   rows.Int("relchecks", std::ranges::count_if(table.constraints, is_check));
   rows.Bool("relhasindex", !VisibleIndexes(table).empty());
-  rows.Bool("relhasrules", !table.is_virtual && (kind == 'v' || kind == 'm'));
+  rows.Bool("relhasrules", kind == 'v' || kind == 'm');
   rows.Bool("relhastriggers",
             !table.triggers.empty() || HasInternalTriggers(rows.catalog(), table));
   rows.Bool("relrowsecurity", table.row_security)
@@ -107,6 +107,7 @@ void AddTableAttributes(RowMaker& rows, const TableDescriptor& table) {
   for (const ColumnDescriptor& column : VisibleColumns(table)) {
     add_dropped();
     AddAttribute(rows, table.oid, column, number++);
+    rows.Options("attoptions", column.options);
     if (const DatabaseDescriptor& database = rows.catalog().database();
         table.is_virtual && !database.system_acls.empty())
       rows.Privileges("attacl", ChangedSystemAcl(database, SystemRelation(table, column.name)));
@@ -256,9 +257,14 @@ void PgConstraint(RowMaker& rows) {
 
 void PgRewrite(RowMaker& rows) {
   ForEachTable(rows, "ev_class", "", [&rows](const TableDescriptor& view) {
-    if (view.view.rule_oid == 0) return;
-    rows.Add().Int("oid", view.view.rule_oid).Str("rulename", "_RETURN").Int("ev_class", view.oid);
+    // The rule of a system view follows its two types.
+    const Oid rule =
+        view.is_virtual && RelationKindOf(view) == 'v' ? view.oid + 3 : view.view.rule_oid;
+    if (rule == 0) return;
+    rows.Add().Int("oid", rule).Str("rulename", "_RETURN").Int("ev_class", view.oid);
     rows.Char("ev_type", '1').Char("ev_enabled", 'O').Bool("is_instead", true).Str("ev_qual", "<>");
+    if (rows.Needs("ev_action"))
+      rows.Text("ev_action", rows.Definition(sql::DefinitionKind::kViewTree, view.oid));
   });
 }
 

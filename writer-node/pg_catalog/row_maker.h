@@ -33,6 +33,9 @@ std::vector<VirtualSource> CodeSources();
 std::vector<VirtualSource> AccessSources();
 std::vector<VirtualSource> DependencySources();
 std::vector<VirtualSource> ActivitySources();
+std::vector<VirtualSource> UsageSources();
+std::vector<VirtualSource> SessionDetailSources();
+std::vector<VirtualSource> ColumnStatisticsSources();
 std::vector<VirtualSource> LockSources();
 std::vector<VirtualSource> ReplicationSources();
 std::vector<VirtualSource> InformationTableSources();
@@ -59,6 +62,11 @@ class RowMaker {
   }
   bool Skips(std::string_view column, std::string_view value) const {
     return NameKey(column).value_or(value) != value;
+  }
+
+  // Returns false if nobody reads the column, so that it need not be computed.
+  bool Needs(std::string_view column) const {
+    return context_.needed.empty() || context_.needed[Position(column)];
   }
 
   // Starts a row. The setters fill it, and require that the column exists.
@@ -110,6 +118,9 @@ class RowMaker {
   std::vector<sql::Row> rows_;
   sql::SqlStatus status_;
 };
+
+// Returns whether the current role may see what `role` runs.
+bool SeesWorkOf(const RowMaker& rows, Oid role);
 
 // Returns what all writers report. If they cannot be asked, the read fails.
 template <typename T>

@@ -188,6 +188,27 @@ class Explainer {
     return access != nullptr && access->hides_rows && node.kind != NodeKind::kTableScan;
   }
 
+  struct Total {
+    const char* key;    // in the structured formats
+    const char* label;  // in the text
+    int64_t count;
+  };
+
+  // Returns what BUFFERS shows of the whole statement, at its top node.
+  std::vector<Total> Totals() const {
+    if (!options_.analyze || !options_.buffers) return {};
+    const auto grown = [this](int64_t IoCounts::*counter) {
+      return profile_.io_after.*counter - profile_.io_before.*counter;
+    };
+    constexpr int64_t kBlockBytes = 8192;
+    return {{"Shared Hit Blocks", " shared hit=", grown(&IoCounts::pool_hits)},
+            {"Shared Read Blocks", " read=", grown(&IoCounts::member_reads)},
+            {"Temp Written Blocks",
+             ", temp written=", (grown(&IoCounts::temp_bytes) + kBlockBytes - 1) / kBlockBytes},
+            {"Lock Requests", ", lock requests=", grown(&IoCounts::lock_requests)},
+            {"Read Rounds", ", read rounds=", grown(&IoCounts::read_rounds)}};
+  }
+
   NodeProfile Measured(const PlanNode& node) const {
     const auto found = profile_.nodes.find(&node);
     return found == profile_.nodes.end() ? NodeProfile() : found->second;
@@ -252,6 +273,10 @@ class Explainer {
     for (const auto& [name, count] : Counts(node, options_.verbose)) {
       lines_.push_back(std::string(depth * 6 + 2, ' ') + name + ": " + std::to_string(count));
     }
+    if (const std::vector<Total> totals = Totals(); &top == plan_.root.get() && !totals.empty()) {
+      lines_.emplace_back("  Buffers:");
+      for (const Total& total : totals) lines_.back() += total.label + std::to_string(total.count);
+    }
     for (const PlanNode* child : Children(node)) AddLines(*child, depth + 1, qualified);
   }
 
@@ -307,6 +332,8 @@ class Explainer {
           ElementOf(*child, qualified, plans.children.empty() ? "Outer" : "Inner", ""));
     }
     if (relationship.empty()) {
+      for (const Total& total : Totals())
+        out.Add(Element::Kind::kNumber, total.key, std::to_string(total.count));
       for (const auto& [side_name, plan] : SidePlans()) {
         plans.children.push_back(ElementOf(*plan, false, "SubPlan", side_name));
       }

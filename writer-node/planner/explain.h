@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/io_counts.h"
 #include "writer-node/planner/plan.h"
 
 namespace borealis::planner {
@@ -33,6 +34,7 @@ struct Profile {
   std::map<const PlanNode*, NodeProfile> nodes;
   int64_t planning_us = 0;
   int64_t execution_us = 0;
+  IoCounts io_before, io_after;
   std::string parallel_query;  // the session's setting (parallel.h), also without ANALYZE
   std::string query_text;      // if not empty, it is shown before the plan
 };

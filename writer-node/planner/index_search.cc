@@ -11,6 +11,7 @@ namespace {
 // Returns the operator that says the same with its sides swapped; empty if there is none.
 std::string_view MirroredSearchOperator(std::string_view op) {
   if (op == "<@") return "@>";
+  if (op == "@>") return "<@";
   return op == "&&" || op == "@@" || op == "=" || op == "%" ? op : "";
 }
 

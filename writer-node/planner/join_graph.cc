@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "writer-node/planner/ctid_conditions.h"
 #include "writer-node/planner/or_conditions.h"
 
 namespace borealis::planner {
@@ -53,6 +54,7 @@ class GraphBuilder {
       if (AddSemiJoin(*where_[i])) where_[i] = nullptr;
     }
     std::erase(where_, nullptr);
+    RewriteCtidConditions(planner_, &where_);
     for (size_t i = 0; i < graph_.leaves.size(); ++i) Connect(&graph_.leaves[i], on_[i]);
     for (const sql::Expr* condition : where_) {
       Conjunct* conjunct = graph_.AddConjunct(statement_, *condition);
@@ -78,6 +80,7 @@ class GraphBuilder {
     for (const binder::From* item : leaf.items) binder::DefinedColumns(*item, &leaf.ids);
     graph_.ids.insert(leaf.ids.begin(), leaf.ids.end());
     FactorOrs(planner_, &product.conditions);
+    RewriteCtidConditions(planner_, &product.conditions);
     on_.push_back(std::move(product.conditions));
   }
 

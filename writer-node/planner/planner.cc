@@ -119,7 +119,9 @@ std::shared_ptr<Plan> Planner::Run() {
   }
   plan_->code = std::move(statement_->code);
   plan_->acts = has_effects_ && !plan_->read_only;
-  plan_->point_access_only = !plan_->code.runs && !plan_->acts && ReadsPointsOnly(*plan_);
+  // Finding the key of a ctid may take a scan.
+  plan_->point_access_only =
+      !statement_->reads_ctid && !plan_->code.runs && !plan_->acts && ReadsPointsOnly(*plan_);
   FinishAccesses(plan_.get());
   CopyDependencies(statement_, plan_.get());
   MakeCodecs(plan_.get());

@@ -62,6 +62,8 @@ class CopyTransfer {
         auto copy,
         executor::CopyIn::Start(first.plan, std::move(bound.field_types), std::move(bound.options),
                                 first.context, [this] { return planner_.Choose(); }));
+    progress_->command = catalog::Progress::Command::kCopyFrom;
+    progress_->relation = bound.relation;
     connection_.out().CopyInResponse(format, fields);
     if (!connection_.Flush().ok()) return ConnectionLost();
     SQL_RETURN_IF_ERROR(ReceiveUntilDone(copy.get()));
@@ -76,6 +78,8 @@ class CopyTransfer {
     executor::CopyOut encoder(run->plan().columns, std::move(options), io);
     SQL_ASSIGN_OR_RETURN(const Bytes header, encoder.Begin());
     if (!header.empty()) out.CopyData(header);
+    progress_->command = catalog::Progress::Command::kCopyTo;
+    progress_->relation = planner_.bound().relation;
     uint64_t count = 0;
     for (sql::Row row;; ++count) {
       SQL_ASSIGN_OR_RETURN(const bool more, run->Next(&row));
@@ -83,6 +87,8 @@ class CopyTransfer {
       const auto encode = [&] { return encoder.EncodeRow(row); };
       SQL_ASSIGN_OR_RETURN(const Bytes line, sql::ComputeLong(sql::WeightOf(row), encode));
       out.CopyData(line);
+      progress_->bytes += std::ssize(line);
+      ++progress_->rows;
       if (!connection_.FlushIfLarge().ok()) return ConnectionLost();
     }
     if (const Bytes end = encoder.End(); !end.empty()) out.CopyData(end);
@@ -120,7 +126,9 @@ class CopyTransfer {
       const pgwire::FrontendType type = message->type;
       if (type == pgwire::FrontendType::kCopyDone) return {};
       if (type == pgwire::FrontendType::kCopyData) {
+        progress_->bytes += std::ssize(message->body);
         SQL_RETURN_IF_ERROR(copy->Data(message->body));
+        copy->ReportRows(progress_.get());
       } else if (type == pgwire::FrontendType::kCopyFail) {
         const Result<std::string_view> reason = pgwire::DecodeCopyFail(message->body);
         return {"57014", "COPY from stdin failed: " + std::string(reason.ok() ? *reason : "")};
@@ -137,6 +145,7 @@ class CopyTransfer {
   StatementContext& context_;
   pgwire::Connection& connection_;
   CopyPlanner& planner_;
+  const SessionUsage::ProgressScope progress_{SessionUsage::Of(context_), {}};
   bool broken_ = false;
 };
 

@@ -10,6 +10,7 @@
 
 #include "writer-node/ddl/ddl.h"
 #include "writer-node/session/statement_context.h"
+#include "writer-node/session/usage/session_usage.h"
 
 namespace borealis::session {
 
@@ -40,6 +41,7 @@ class DdlHost final : public ddl::Host, public TransactionHooks {
   sql::SqlResult<std::string> ClaimTemporarySchema() override;
   void RequestOnCommitActions() override { has_on_commit_actions_ = true; }
   std::shared_ptr<catalog::IndexBuildRow> ShowIndexBuild() override;
+  catalog::TransactionUsage* usage() override { return SessionUsage::Of(context_).transaction(); }
   bool WriterIsStopping() override { return context_.manager().draining(); }
 
   bool needs_loop_lock() const override { return false; }

@@ -26,6 +26,8 @@ sql::SqlStatus RunExplain(const UtilityCall& call, const parser::ExplainStmt& st
     SQL_ASSIGN_OR_RETURN(inner, PortalForExecute(session, execute, call.portal.query->text));
   }
   if (inner.query == nullptr) return sql::FeatureNotSupported("EXPLAIN of a utility statement");
+  const IoCounts* const io = CurrentIoCounts();
+  if (io != nullptr) profile.io_before = *io;
   const int64_t began = now_us();
   SQL_ASSIGN_OR_RETURN(planner::PlanRef plan,
                        session.runner.PlanForDescribe(&inner.query, &inner.param_types));
@@ -37,6 +39,7 @@ sql::SqlStatus RunExplain(const UtilityCall& call, const parser::ExplainStmt& st
     SQL_RETURN_IF_ERROR(session.runner.RunPlanned(
         &inner, 0, call.auto_commit, &ignored, [](const sql::Row&) { return sql::SqlStatus(); }));
     profile.execution_us = now_us() - began - profile.planning_us;
+    if (io != nullptr) profile.io_after = *io;
     plan = inner.plan;
   } else if (!plan->privileges.empty() || !inner.params.empty()) {
     SQL_RETURN_IF_ERROR(session.portals.KeepStreaming());

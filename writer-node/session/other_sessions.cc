@@ -144,6 +144,11 @@ catalog::ActivityRow Session::Activity() {
   return row;
 }
 
+catalog::SessionDetails Session::Details() {
+  if (loop_number_ != env::LoopNumber()) env::PauseOtherLoops();
+  return usage_->Details();
+}
+
 void Session::ConnectClusterViews() {
   ClusterView* cluster = &manager_->cluster();
   virtual_tables_.activity = [cluster] { return AsSqlResult(cluster->Sessions()); };

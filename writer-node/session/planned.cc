@@ -166,6 +166,8 @@ executor::ExecContext Session::MakeExecContext(const catalog::SnapshotPtr& snaps
   context.snapshot = snapshot;
   context.session = &functions_;
   context.code = code_;
+  context.usage = usage_->transaction();
+  context.io = &work_.io();
   context.params = params;
   context.virtual_tables = &virtual_tables_;
   context.auto_commit = auto_commit;

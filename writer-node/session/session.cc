@@ -73,6 +73,9 @@ Session::Session(SessionManager* manager, std::unique_ptr<env::Stream> stream, i
   code_ = static_cast<CodeSession*>(
       block_.AddHooks(typeid(CodeSession), std::make_unique<CodeSession>(this)));
   block_.AddHooks(typeid(CommitHooks), std::make_unique<CommitHooks>(this));
+  usage_ = static_cast<SessionUsage*>(
+      block_.AddHooks(typeid(SessionUsage), std::make_unique<SessionUsage>(&parts_, &work_.io())));
+  virtual_tables_.usage = usage_;
   virtual_tables_.is_confined = [this] { return rights().confined; };
   virtual_tables_.prepared = [this] { return prepared_.Rows(); };
   virtual_tables_.cursors = [this] { return portals_.Rows(); };
@@ -89,6 +92,7 @@ void Session::Run() {
   if (resumes ? pooled_->Resume() : Login(parts_).Run()) Serve();
   if (client_.admitted) LogDisconnection(parts_, session_started_);
   std::ignore = portals_.DropAll();  // none is active or pinned
+  usage_->EndSession(statement_.terminating() || drain_ ? SessionUsage::Ending::kKilled : ending_);
   block_.Abandon();
   block_.EndSession();
   locks_.UnlockAll(/*wait=*/false);
@@ -99,6 +103,7 @@ void Session::Run() {
 void Session::Serve() {
   settings_.set_superuser_check([this] { return role_.IsSuperuser(); });
   work_.Begin(client_);
+  usage_->BeginSession();
   const env::ParallelScope scope;
   while (!output_.closed()) {
     env::CurrentCrashNote()->SetIdle();
@@ -174,6 +179,7 @@ bool Session::OnReadFailure(const Status& status) {
       output_.ProtocolError(status.message());
       return false;
     default:
+      ending_ = SessionUsage::Ending::kAbandoned;
       return false;  // the client is gone
   }
 }
@@ -204,6 +210,7 @@ bool Session::HandleMessage(const pgwire::Message& message) {
       HandleSync();
       return !output_.closed();
     case FrontendType::kTerminate:
+      ending_ = SessionUsage::Ending::kByClient;
       return false;
     case FrontendType::kCopyData:
     case FrontendType::kCopyDone:

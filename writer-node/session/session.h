@@ -18,6 +18,7 @@
 #include "writer-node/session/session_functions.h"
 #include "writer-node/session/session_manager.h"
 #include "writer-node/session/session_parts.h"
+#include "writer-node/session/usage/session_usage.h"
 
 namespace borealis::session {
 
@@ -42,6 +43,7 @@ class Session final : private StatementRunner {
   bool logged_in() const { return client_.has_slot; }
   int32_t pid() const { return client_.pid; }
   catalog::ActivityRow Activity();
+  catalog::SessionDetails Details();
   catalog::Oid login_role() const { return client_.login_role; }
   // Returns whether it is a replication connection, or holds a slot.
   bool HoldsReplicationState() const;
@@ -218,7 +220,8 @@ class Session final : private StatementRunner {
   AuditLog audit_{&parts_};
   LockWaitLog lock_waits_{&parts_};
   AutoExplain auto_explain_{&parts_};
-  SessionFunctions functions_{parts_, manager_, &work_};
+  SessionFunctions functions_{parts_, manager_, &work_, &virtual_tables_};
+  SessionUsage* usage_ = nullptr;              // owned by block_
   CodeSession* code_ = nullptr;                // owned by block_
   ReplicationSession* replication_ = nullptr;  // owned by block_; null until it is needed
   Notifications* notifications_ = nullptr;     // owned by block_; null until it is needed
@@ -249,6 +252,7 @@ class Session final : private StatementRunner {
 
   bool waiting_ = false;  // for a message of the client
   bool drain_ = false;
+  SessionUsage::Ending ending_ = SessionUsage::Ending::kFatal;
 
   std::unique_ptr<PooledSession> pooled_;  // null for a direct client
 };

@@ -14,9 +14,10 @@
 namespace borealis::session {
 
 SessionFunctions::SessionFunctions(const SessionParts& session, SessionManager* manager,
-                                   WorkOwner* work)
+                                   WorkOwner* work, const catalog::VirtualContext* tables)
     : LockViews(&session.runner),
       MeasuredSizes(&session.runner),
+      SessionViews(&session.runner, tables),
       session_(session),
       manager_(manager),
       services_(manager->services()),

@@ -13,6 +13,7 @@
 #include "writer-node/session/measured_sizes.h"
 #include "writer-node/session/resources/shared_lookup.h"
 #include "writer-node/session/session_parts.h"
+#include "writer-node/session/usage/session_views.h"
 #include "writer-node/sql_printer/snapshot_lookup.h"
 
 namespace borealis::session {
@@ -20,9 +21,13 @@ namespace borealis::session {
 // Answers each call from the part of the session that knows. Owned by the session, and used by its
 // fiber. Functions may run without the loop lock, so a method that uses more than the session's
 // own, unchanging state takes it first. Each section names the file that implements it.
-class SessionFunctions final : public sql::SessionContext, public LockViews, public MeasuredSizes {
+class SessionFunctions final : public sql::SessionContext,
+                               public LockViews,
+                               public MeasuredSizes,
+                               public SessionViews {
  public:
-  SessionFunctions(const SessionParts& session, SessionManager* manager, WorkOwner* work);
+  SessionFunctions(const SessionParts& session, SessionManager* manager, WorkOwner* work,
+                   const catalog::VirtualContext* tables);
 
   // Returns the generator that setseed() has started, or null; for a session that moves.
   std::unique_ptr<env::SeededRandom>& seeded_random() { return seeded_random_; }

@@ -11,6 +11,7 @@
 #include "writer-node/session/notification_hub.h"
 #include "writer-node/session/resources/shared_resources.h"
 #include "writer-node/session/session.h"
+#include "writer-node/session/usage/cluster_usage.h"
 
 namespace borealis::session {
 namespace {
@@ -62,7 +63,8 @@ SessionManager::SessionManager(Services services, obs::Registry& metrics, Sessio
           std::make_unique<SharedResources>(std::max<size_t>(services.session_loops.size(), 1))),
       fibers_(*services.loop),
       conflicts_(std::make_unique<ConflictLog>(this)),
-      load_(std::make_unique<LoadMonitor>(this)) {
+      load_(std::make_unique<LoadMonitor>(this)),
+      usage_(std::make_unique<ClusterUsage>(this)) {
   const size_t loops = std::max<size_t>(services.session_loops.size(), 1);
   while (plans_.size() < loops) plans_.emplace_back(options_.plans_max, loops);
   sessions_gauge_ = metrics.AddCallback("borealis_session_sessions", "Sessions that are logged in.",

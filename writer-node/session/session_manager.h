@@ -39,6 +39,7 @@ namespace borealis::session {
 class ClientCensus;
 class ClusterView;
 class ConflictLog;
+class ClusterUsage;
 class LoadMonitor;
 class NotificationHub;
 class Session;
@@ -151,6 +152,7 @@ class SessionManager {
   LoginThrottle& throttle() { return throttle_; }
   ConflictLog& conflicts() { return *conflicts_; }
   const LoadMonitor& load() const { return *load_; }
+  ClusterUsage& usage() { return *usage_; }
   NotificationHub& notifications() { return *notifications_; }
   replication::Hub& replication() { return replication_; }
   const replication::Hub& replication() const { return replication_; }
@@ -192,6 +194,7 @@ class SessionManager {
   env::FiberGroup fibers_;
   const std::unique_ptr<ConflictLog> conflicts_;
   const std::unique_ptr<LoadMonitor> load_;
+  const std::unique_ptr<ClusterUsage> usage_;
 };
 
 }  // namespace borealis::session

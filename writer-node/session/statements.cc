@@ -30,6 +30,7 @@ void Session::BeginStatement() {
   lock_waits_.BeginStatement();
   code_->BeginClientStatement();
   statement_.Begin(std::chrono::milliseconds(settings_.Int(SettingId::kStatementTimeout)));
+  usage_->BeginStatement();
 }
 
 void Session::EndStatement() {
@@ -38,6 +39,8 @@ void Session::EndStatement() {
   sequences_.EndStatement();
   block_.EndStatement();
   const env::Duration took = statement_.End();
+  usage_->EndStatement(took);
+  functions_.ForgetActivity();
   statement_catalog_ = nullptr;  // an idle session would keep it from going
   SessionMetrics& metrics = manager_->metrics();
   metrics.statements.Add();

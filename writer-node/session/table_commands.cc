@@ -6,8 +6,10 @@
 
 #include "writer-node/catalog/analyzer.h"
 #include "writer-node/catalog/inheritance.h"
+#include "writer-node/catalog/statistics.h"
 #include "writer-node/session/access/catalog_change.h"
 #include "writer-node/session/table_locks.h"
+#include "writer-node/session/usage/session_usage.h"
 
 namespace borealis::session {
 namespace {
@@ -148,11 +150,23 @@ SqlStatus AnalyzeLocked(StatementContext& context, txn::Txn* txn,
   const catalog::SnapshotPtr database = now->ForDatabase(named.database);
   const catalog::TablePtr table = database->FindTable(named.id);
   if (table == nullptr || table->is_partitioned()) return {};
-  const auto check_cancel = [&context] {
+  SessionUsage& usage = SessionUsage::Of(context);
+  const double rows = catalog::TableStatistics(*database, *table).rows().value_or(0);
+  const SessionUsage::ProgressScope progress(
+      usage, {.command = catalog::Progress::Command::kAnalyze,
+              .relation = table->oid,
+              .pages_total = static_cast<int64_t>(rows) / catalog::kAnalyzedPageRows});
+  const auto check_cancel = [&] {
+    ++progress->pages;
     return context.functions().CheckCancel().ok() ? Status::Ok()
                                                   : Cancelled("ANALYZE was cancelled");
   };
-  return executor::FromTxn(catalog::AnalyzeTable(txn, *table, check_cancel), *txn, database.get());
+  SQL_RETURN_IF_ERROR(
+      executor::FromTxn(catalog::AnalyzeTable(txn, *table, check_cancel), *txn, database.get()));
+  usage.transaction()
+      ->Of(table->oid)
+      .Add({.analyses = 1, .analyzed_at = context.functions().ClockTimestamp()});
+  return {};
 }
 
 // Does that in a transaction of its own, and returns its version.

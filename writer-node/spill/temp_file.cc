@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/io_counts.h"
 #include "common/env/file.h"
 #include "common/env/thread.h"
 
@@ -50,12 +51,14 @@ Status TempFile::Write(uint64_t offset, ByteView data) {
     Result<std::unique_ptr<env::File>> created = Internal("not run");
     workspace().RunBlocking([&] { created = workspace().CreateFile(); });
     ASSIGN_OR_RETURN(file_, std::move(created));
+    CountIo(&IoCounts::temp_files);
   }
   // The kernel stalls a process that dirties pages faster than the disk takes them.
   Status written;
   workspace().RunBlocking([&] { written = file_->Write(offset, data); });
   RETURN_IF_ERROR(written.WithContext("could not write to temporary file"));
   workspace().written_bytes_ += data.size();
+  CountIo(&IoCounts::temp_bytes, size - size_);
   Resize(size);
   return Status::Ok();
 }

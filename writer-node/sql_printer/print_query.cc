@@ -9,6 +9,7 @@
 #include "common/sql/system/display_names.h"
 #include "writer-node/binder/bind_expr.h"
 #include "writer-node/binder/bind_query.h"
+#include "writer-node/binder/system_columns.h"
 
 namespace borealis::binder {
 namespace {
@@ -388,6 +389,16 @@ void QueryPrinter::PrintFrom(const parser::FromItem& item, const From& from) {
     out_ += sql::QuoteIdentifier(own_name);
   }
   if (alias != own_name || !item.alias.name.empty()) out_ += " " + sql::QuoteIdentifier(alias);
+  if (IsSampled(from)) {
+    const parser::TableSample& sample = *static_cast<const parser::FromTable&>(item).sample;
+    out_ += " TABLESAMPLE " + sample.method.back() + " (";
+    Print(*from.filter->args[0]);
+    if (sample.seed != nullptr) {
+      out_ += ") REPEATABLE (";
+      Print(*from.filter->args[2]);
+    }
+    out_ += ")";
+  }
   if (item.kind != parser::FromKind::kFunction && item.alias.columns.empty()) return;
   std::vector<std::string> names;
   names.reserve(from.columns.size());

@@ -5,6 +5,7 @@
 #include "common/sql/catalog_lookup.h"
 #include "common/sql/io.h"
 #include "common/sql/session_context.h"
+#include "writer-node/binder/row_functions.h"
 #include "writer-node/sql_printer/print_query.h"
 
 namespace borealis::binder {
@@ -107,6 +108,14 @@ void QueryPrinter::PrintColumn(const sql::Expr& column) {
 // would mean the same when printed. Nor would an operand that is evaluated once for several uses.
 bool QueryPrinter::PrintReplaced(const sql::Expr& expr) {
   if (expr.kind == sql::ExprKind::kLet && !expr.is_cast) throw UnprintableQuery();
+  if (IsRowFunction(expr)) {
+    // The function has the system column's name, and reads columns of its relation.
+    const sql::Expr& column = *expr.args[expr.args[0]->kind == sql::ExprKind::kColumn ? 0 : 1];
+    const std::string& relation = columns_[column.slot].relation;
+    if (relation.empty()) throw UnprintableQuery();
+    out_ += sql::QuoteIdentifier(relation) + "." + std::string(expr.function->name);
+    return true;
+  }
   // A whole row is guarded by a test of whether an outer join made it up.
   if (expr.kind == sql::ExprKind::kCase && expr.location < 0 && expr.args.size() == 2 &&
       expr.args[1]->kind == sql::ExprKind::kRowValue) {

@@ -1,6 +1,8 @@
 #include "writer-node/sql_printer/print_view.h"
 
 #include "common/sql/sqlstate.h"
+#include "writer-node/binder/guard.h"
+#include "writer-node/binder/views.h"
 #include "writer-node/catalog/view_definition.h"
 #include "writer-node/catalog/virtual_objects.h"
 #include "writer-node/parser/parser.h"
@@ -43,6 +45,30 @@ sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
     return as_written();
   }
   return printer.Take() + ";";
+}
+
+sql::SqlResult<std::string> PrintViewTree(const catalog::SnapshotPtr& catalog,
+                                          const catalog::TableDescriptor& view) {
+  BindOptions options;
+  options.catalog = catalog;
+  return Guard<std::string>(options, [&] {
+    Binder binder(options);
+    binder.defining_view_ = true;
+    // The columns of a system view come from no table.
+    const QueryPtr query = view.is_virtual ? std::make_unique<Query>() : ExpandView(binder, view);
+    query->outputs.resize(view.visible_columns());
+    std::string tree = "({QUERY :commandType 1 :targetList (";
+    for (size_t i = 0; i < query->outputs.size(); ++i) {
+      tree += (i > 0 ? " " : "") + ("{TARGETENTRY :resno " + std::to_string(i + 1)) + " :resname ";
+      for (const char c : view.columns[i].name) {
+        if (std::string_view(" \t\n(){}\\").find(c) != std::string_view::npos) tree += '\\';
+        tree += c;
+      }
+      tree += " :resorigtbl " + std::to_string(query->outputs[i].table_oid) + " :resorigcol " +
+              std::to_string(query->outputs[i].attnum) + " :resjunk false}";
+    }
+    return tree + ") :override 0})";
+  });
 }
 
 sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,

@@ -19,6 +19,11 @@ sql::SqlResult<std::string> PrintView(sql::SessionContext* session,
                                       const catalog::SnapshotPtr& catalog,
                                       const catalog::TableDescriptor& view, bool pretty);
 
+// Returns the part of PostgreSQL's query tree from which tools learn where each column of the view
+// comes from: its target list, without the expressions.
+sql::SqlResult<std::string> PrintViewTree(const catalog::SnapshotPtr& catalog,
+                                          const catalog::TableDescriptor& view);
+
 // Returns the condition of a policy, which is stored as a query over its table.
 sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,
                                                  const catalog::SnapshotPtr& catalog,

@@ -362,6 +362,11 @@ sql::SqlResult<OptionalText> SnapshotLookup::Definition(sql::DefinitionKind kind
   if (kind >= sql::DefinitionKind::kTrigger)
     return CodeDefinition(session_, catalog, kind, oid, column, pretty);
   if (kind == sql::DefinitionKind::kRule) {
+    if (const catalog::TablePtr view = catalog::FindVirtualTable(oid - 3);
+        view != nullptr && catalog::RelationKindOf(*view) == 'v') {
+      return OptionalText("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO " + view->schema + "." +
+                          view->name + " DO INSTEAD  SELECT /* rows that the server computes */;");
+    }
     for (const auto& [id, view] : catalog->tables()) {
       if (oid == 0 || view->view.rule_oid != oid) continue;
       SQL_ASSIGN_OR_RETURN(const std::string query, PrintView(session_, catalog, *view, pretty));
@@ -388,6 +393,7 @@ sql::SqlResult<OptionalText> SnapshotLookup::Definition(sql::DefinitionKind kind
   }
   if (kind == sql::DefinitionKind::kOwnedSequence)
     return OwnedSequenceName(*catalog, table, column);
+  if (kind == sql::DefinitionKind::kViewTree) return Present(PrintViewTree(catalog, table));
   if (kind != sql::DefinitionKind::kView || table.view.sql.empty()) return OptionalText();
   return Present(PrintView(session_, catalog, table, pretty));
 }
@@ -395,6 +401,8 @@ sql::SqlResult<OptionalText> SnapshotLookup::Definition(sql::DefinitionKind kind
 sql::SqlResult<OptionalText> SnapshotLookup::Expression(std::string_view tree, uint32_t relation,
                                                         bool pretty) {
   const catalog::SnapshotPtr catalog = snapshot_();
+  if (tree.starts_with("({QUERY "))
+    return sql::SqlStatus("22023", "input is a query rather than an expression");
   if (tree.starts_with(catalog::kBoundTreePrefix)) {
     std::from_chars(tree.data() + catalog::kBoundTreePrefix.size(), tree.data() + tree.size(),
                     relation);
@@ -487,6 +495,8 @@ sql::SqlResult<std::vector<sql::CatalogLookup::TextRow>> SnapshotLookup::Select(
   catalog::VirtualContext context;
   context.catalog = catalog.get();
   context.session = session_;
+  context.needed.resize(table->columns.size());
+  for (const std::string_view column : columns) context.needed[position(column)] = true;
   catalog::VirtualTableReader reader(*table, std::move(context));
   SQL_ASSIGN_OR_RETURN(const auto* rows, reader.Lookup(position(key_column), sql::Datum::Int(key)));
   std::vector<TextRow> out;

@@ -29,6 +29,10 @@ enum class PeerTopic : uint8_t {
   kConflicts = 17,
   kThroughput = 18,
   kHotKeys = 19,
+  kRelationUsage = 20,
+  kDatabaseUsage = 21,
+  kResetUsage = 22,
+  kSessionDetails = 23,
 };
 
 // Owned by the storage client. Loop thread only.

@@ -115,6 +115,14 @@ class Storage {
 
   // Returns the level in force (docs/design/versions.md), which never falls. kUnavailable.
   virtual Result<uint32_t> LevelInForce(Milliseconds /*timeout*/) { return wire::kLevelMax; }
+  // Returns the last answer to that, which is renewed each second. Needs no loop lock.
+  virtual uint32_t known_level() const { return wire::kLevelMax; }
+  struct LogUsage {
+    int64_t requests = 0;
+    int64_t bytes = 0;
+  };
+  // Returns what this process has sent to the log.
+  virtual LogUsage log_usage() const { return {}; }
 
   // Values at a version, in the order of the keys: of as many of the first ones as fit into one
   // answer, and of one at least (unless there is none). kUnavailable, kBelowHorizon.

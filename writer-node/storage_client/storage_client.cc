@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/io_counts.h"
 #include "common/env/boot_clock.h"
 #include "common/env/loop_lock.h"
 #include "common/wire/writer_level.h"
@@ -180,6 +181,7 @@ Result<Version> StorageClient::ReadIndex(Milliseconds timeout) {
   // now; until the caller has it, nothing above that is promised.
   const Pin pin(&pins_, local_version());
   const WaitTimes::Scope wait(wait_times(), WaitCause::kRound);
+  CountIo(&IoCounts::read_rounds);
   return strong_reads_.Read(timeout);
 }
 
@@ -202,14 +204,14 @@ void StorageClient::PromiseLoop() {
 }
 
 Result<uint32_t> StorageClient::LevelInForce(Milliseconds timeout) {
-  if (level_ >= wire::kLevelMax) return level_;
+  if (level_ >= wire::kLevelMax) return known_level();
   const Result<Bytes> reply = members_.CallLeader(
       wire::FrameType::kWriterLevel, wire::EncodeWriterLevel({incarnation_, wire::kLevelMax}),
       wire::FrameType::kWriterLevelReply, loop_.clock().Monotonic() + timeout);
-  if (reply.code() == Code::kUnsupported) return level_;  // the leader runs release 0.2
+  if (reply.code() == Code::kUnsupported) return known_level();  // the leader runs release 0.2
   RETURN_IF_ERROR(reply.status());
   ASSIGN_OR_RETURN(const uint32_t level, wire::DecodeLevelInForce(*reply));
-  return level_ = std::max(level_, level);
+  return level_ = std::max(known_level(), level);
 }
 
 void StorageClient::Rebase() {
@@ -245,6 +247,7 @@ Result<Reply> StorageClient::ReadAnywhere(wire::FrameType type, const Bytes& pay
                                           wire::FrameType expected) {
   const env::MonotonicTime deadline = loop_.clock().Monotonic() + options_.read_timeout;
   const WaitTimes::Scope wait(wait_times(), WaitCause::kMemberRead);
+  CountIo(&IoCounts::member_reads);
   auto [to, first_patience] = ChooseReader();
   Status last = Unavailable("no member can be reached");
   int unreadable = 0;
@@ -457,6 +460,8 @@ Result<wire::Verdict> StorageClient::Commit(const TxnId& txn, const wire::Reques
   env::FiberCancelShield shield;
   const WaitTimes::Scope wait(wait_times(), WaitCause::kCommit);
   open_[txn.sequence] = true;
+  ++log_usage_.requests;
+  log_usage_.bytes += static_cast<int64_t>(request.encoded_bytes());
   if (part.part == wire::Part::kChunk) {
     staged_.insert(part.large_sequence);
     if (const auto large = open_.find(part.large_sequence); large != open_.end()) {

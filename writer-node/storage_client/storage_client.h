@@ -6,6 +6,7 @@
 // any outage.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <map>
@@ -92,6 +93,8 @@ class StorageClient final : public Storage {
   Status WaitForLocal(Version version, Milliseconds timeout) override;
   Result<Version> ReadIndex(Milliseconds timeout) override;
   Result<uint32_t> LevelInForce(Milliseconds timeout) override;
+  uint32_t known_level() const override { return level_; }
+  LogUsage log_usage() const override { return log_usage_; }
   Result<Version> VersionAt(env::WallTime time, Milliseconds timeout) override;
   Result<std::vector<std::optional<Bytes>>> MultiGet(Version version,
                                                      std::span<const Bytes> keys) override;
@@ -149,7 +152,8 @@ class StorageClient final : public Storage {
   env::Random& random_;
   Incarnation incarnation_;
   bool opened_ = false;
-  uint32_t level_ = wire::kLevel2;  // the highest that is known to be in force
+  std::atomic<uint32_t> level_ = wire::kLevel2;
+  LogUsage log_usage_;
   Members members_;
   Peers peers_{&members_};
   SequenceClient sequences_{&members_};

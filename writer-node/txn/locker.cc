@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/checksum.h"
+#include "common/base/io_counts.h"
 #include "common/env/loop_lock.h"
 #include "common/locks/ranges.h"
 #include "writer-node/txn/write_buffer.h"
@@ -42,6 +43,7 @@ Result<locks::LockAnswer> Locker::Ask(std::vector<wire::LockItem> items, wire::L
                      answer = std::move(given);
                      if (wakeup_ != nullptr) wakeup_->Notify();
                    });
+  if (!answer) CountIo(&IoCounts::lock_requests);
   Status status = answer ? Status::Ok() : meanwhile();
   const bool withdraws = !status.ok();
   if (!answer && !withdraws) status = Await(answer);

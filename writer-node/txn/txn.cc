@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/base/io_counts.h"
 #include "common/env/fiber.h"
 #include "common/env/loop_lock.h"
 #include "writer-node/txn/commit_sharing.h"
@@ -54,6 +55,7 @@ spill::Workspace* Txn::workspace() const {
 
 Status Txn::Fail(FailureKind kind, Code code, std::string message) {
   failure_ = kind;
+  if (kind == FailureKind::kDeadlock) CountIo(&IoCounts::deadlocks);
   const bool contention = kind == FailureKind::kSerialization || kind == FailureKind::kDeadlock ||
                           kind == FailureKind::kLockNotAvailable;
   if (contention && conflict_ && options_.session != 0 && manager_->observer_ != nullptr) {

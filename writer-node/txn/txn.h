@@ -296,10 +296,15 @@ class Txn {
   // None if id() was never called and nothing was committed.
   TxnId id_if_assigned() const { return id_; }
 
+  // Returns what its rows carry as their xmin, or 0 below level 3 (docs/design/system-columns.md).
+  int32_t RowStamp();
+
   // The catalog's: what it made of this transaction's DDL, for as long as the transaction lives.
   std::shared_ptr<void>& overlay() { return overlay_; }
   // Holds the executor's deferred constraint checks for as long as the transaction lives.
   std::shared_ptr<void>& deferred() { return deferred_; }
+  // Does the same for the values of ctid that it has given out.
+  std::shared_ptr<void>& row_locations() { return row_locations_; }
 
   // Returns the writer's memory budget and temporary directory.
   spill::Workspace* workspace() const;
@@ -413,6 +418,8 @@ class Txn {
   TxnManager* const manager_;
   std::shared_ptr<void> overlay_;
   std::shared_ptr<void> deferred_;
+  std::shared_ptr<void> row_locations_;
+  int32_t row_stamp_ = 0;
   TxnOptions options_;
   bool active_ = true;
 

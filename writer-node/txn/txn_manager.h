@@ -132,6 +132,7 @@ class TxnManager : public storage_client::StreamObserver {
   std::unordered_map<Incarnation, std::string> writer_names_;
   WriteCounts write_counts_;
   CommitCounts counts_;
+  std::atomic<uint64_t> row_stamps_ = 0;
   HotRows hot_rows_;
   SharingWaiters sharing_waiters_;
   uint64_t feed_pages_ = 0;  // the last number that named a transaction's pages

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "common/sql/extensions/extension_types.h"
+#include "common/sql/extensions/ltree.h"
 #include "common/sql/extensions/trigram.h"
 #include "common/sql/json/jsonb.h"
 #include "common/sql/key.h"
@@ -21,13 +22,14 @@ constexpr size_t kTermBytesMax = 256;
 // A conjunction may leave out parts; more than these rarely narrow it further.
 constexpr size_t kConjunctionPartsMax = 12;
 
-enum class TermClass { kNone, kScalar, kArray, kJson, kLexemes, kTrigrams, kRanges };
+enum class TermClass { kNone, kScalar, kArray, kJson, kLexemes, kTrigrams, kRanges, kPath };
 
 TermClass ClassOf(const TermSource& source) {
   const Type& base = BaseType(source.type);
   if (source.opclass.ends_with("_trgm_ops")) return TermClass::kTrigrams;
   if (base.oid == oid::kJsonb || base.oid == oid::kHstore) return TermClass::kJson;
   if (base.oid == oid::kTsvector) return TermClass::kLexemes;
+  if (base.oid == oid::kLtree) return TermClass::kPath;
   if (FindRangeFamily(base)) return TermClass::kRanges;
   if (!IsKeyType(source.type)) return TermClass::kNone;
   return IsArrayType(base) ? TermClass::kArray : TermClass::kScalar;
@@ -165,6 +167,21 @@ TermSearch SearchJson(std::string_view op, const Datum& argument) {
   return SearchTerms(op == "?|" ? SearchKind::kOr : SearchKind::kAnd, terms);
 }
 
+// The term of a path is a prefix of those of its descendants.
+std::string LtreeTerm(std::string_view path) {
+  return ("." + std::string(path) + (path.empty() ? "" : ".")).substr(0, kTermBytesMax);
+}
+
+TermSearch SearchLtree(std::string_view op, std::string_view argument) {
+  const std::string term = LtreeTerm(op == "~" ? ltree::FixedStartOf(argument) : argument);
+  if (op == "~" || op == "<@") return {SearchKind::kSpan, term, term};
+  Terms terms = {term};
+  for (size_t length = 1; op == "@>" && length < term.size(); ++length) {
+    if (term[length - 1] == '.') terms.push_back(term.substr(0, length));
+  }
+  return SearchTerms(SearchKind::kOr, terms);
+}
+
 TermSearch SearchRanges(std::string_view op, const Datum& argument) {
   if (argument.kind() != DatumKind::kString) return SearchOverlaps({argument}, {argument});
   const RangeSet set = RangesOf(argument);
@@ -192,6 +209,8 @@ std::vector<std::string> TermsOf(const TermSource& source, const Datum& value) {
     case TermClass::kLexemes:
       for (TsLexeme& lexeme : TsVectorOf(value)) terms.push_back(std::move(lexeme.text));
       break;
+    case TermClass::kPath:
+      return {LtreeTerm(value.string_value())};
     case TermClass::kTrigrams:
       return TrigramSet(value.string_value());
     case TermClass::kRanges:
@@ -233,6 +252,8 @@ bool IsSearchable(const TermSource& source, std::string_view op, const Type& arg
              ((op == "?" || op == "?|" || op == "?&") && source.opclass != "jsonb_path_ops");
     case TermClass::kLexemes:
       return op == "@@" && BaseType(argument).oid == oid::kTsquery;
+    case TermClass::kPath:
+      return op == "~" || ((op == "@>" || op == "<@" || op == "=") && same_type);
     case TermClass::kTrigrams:
       return op == "~~" || op == "~~*" || op == "=" || op == "%";
     case TermClass::kRanges:
@@ -253,6 +274,7 @@ SqlResult<TermSearch> SearchFor(const TermSource& source, std::string_view op,
   if (term_class == TermClass::kJson) return SearchJson(op, argument);
   if (term_class == TermClass::kLexemes) return SearchLexemes(TsQueryOf(argument));
   if (term_class == TermClass::kRanges) return SearchRanges(op, argument);
+  if (term_class == TermClass::kPath) return SearchLtree(op, argument.string_value());
   if (op.starts_with("~~")) {
     return SearchTerms(SearchKind::kAnd, PatternTrigrams(argument.string_value()));
   }

@@ -42,7 +42,10 @@ std::string DisplayType(CatalogLookup* catalog, TypeOid type, int32_t typmod) {
   const auto element = static_cast<TypeOid>(std::stoul(rows->front()[0].value_or("0")));
   const auto name = catalog->NameOf(ObjectClass::kType, element != 0 ? element : type);
   if (!name) return "???";
-  return DisplayName(*name) + (element != 0 ? "[]" : "");
+  // Of the types of extensions, only vectors have a modifier: their dimensions.
+  const bool sized = typmod >= 0 && ExtensionOfType(type) == "vector";
+  return DisplayName(*name) + (sized ? "(" + std::to_string(typmod) + ")" : "") +
+         (element != 0 ? "[]" : "");
 }
 
 }  // namespace borealis::sql

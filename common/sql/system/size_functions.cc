@@ -4,6 +4,7 @@
 
 #include "common/sql/relation_sizes.h"
 #include "common/sql/system/function_support.h"
+#include "common/sql/system/system_views.h"
 
 namespace borealis::sql::sysinfo {
 namespace {
@@ -57,6 +58,23 @@ SqlStatus DatabaseSize(CallInfo& call, const Datum* a, size_t n, Datum* out) {
   }
   SQL_ASSIGN_OR_RETURN(RelationSizes* const sizes, SizesOf(call));
   SQL_ASSIGN_OR_RETURN(const int64_t bytes, sizes->OwnDatabaseBytes());
+  return ReturnInt(bytes, out);
+}
+
+// Everything is in pg_default, which any role may measure, as it is that of its database.
+SqlStatus TablespaceSize(CallInfo& call, const Datum* a, size_t n, Datum* out) {
+  constexpr uint32_t kDefault = 1663, kGlobal = 1664;
+  SQL_CATALOG_OR_RETURN(catalog);
+  const bool by_name = a[0].kind() == DatumKind::kString;
+  const std::string name(by_name ? a[0].string_value() : "");
+  if (by_name ? name == "pg_global" : OidOf(a[0]) == kGlobal) return ReturnInt(0, out);
+  if (by_name && name != "pg_default")
+    return {"42704", "tablespace \"" + name + "\" does not exist"};
+  if (!by_name && OidOf(a[0]) != kDefault) return {};
+  SQL_ASSIGN_OR_RETURN(const auto databases, ReadView(call.context, {"pg_database", {"oid"}}));
+  int64_t bytes = 0;
+  for (const Row& database : databases)
+    bytes += catalog->DatabaseBytes(OidOf(database[0])).value_or(0);
   return ReturnInt(bytes, out);
 }
 
@@ -119,6 +137,8 @@ void RegisterSizeFunctions(RegistryBuilder* b) {
   b->Volatile("pg_total_relation_size", {kRegclass}, kInt8, RelationSize<true, true>);
   b->Volatile("pg_database_size", {kOid}, kInt8, sysinfo::DatabaseSize);
   b->Volatile("pg_database_size", {kName}, kInt8, sysinfo::DatabaseSize);
+  b->Volatile("pg_tablespace_size", {kOid}, kInt8, sysinfo::TablespaceSize);
+  b->Volatile("pg_tablespace_size", {kName}, kInt8, sysinfo::TablespaceSize);
   b->Add("pg_size_bytes", {kText}, kInt8, sysinfo::SizeBytes);
   b->Add("pg_size_pretty", {kInt8}, kText, sysinfo::SizePretty);
   b->Add("pg_size_pretty", {kNumeric}, kText, sysinfo::SizePretty);

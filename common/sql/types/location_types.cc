@@ -22,10 +22,13 @@ bool ReadNumberPair(std::string_view text, char separator, int base, int low_byt
 
 SqlResult<Datum> ReadLocation(const Type& type, std::string_view text, const IoContext&) {
   Bytes bytes;
-  const bool valid = type.oid == oid::kPgLsn
-                         ? ReadNumberPair(text, '/', 16, 4, &bytes)
-                         : text.starts_with('(') && text.ends_with(')') &&
-                               ReadNumberPair(text.substr(1, text.size() - 2), ',', 10, 2, &bytes);
+  // PostgreSQL ignores what stands around the parentheses of a tid.
+  const size_t open = text.find('('), close = text.find(')');
+  const bool valid =
+      type.oid == oid::kPgLsn
+          ? ReadNumberPair(text, '/', 16, 4, &bytes)
+          : open < close && close != std::string_view::npos &&
+                ReadNumberPair(text.substr(open + 1, close - open - 1), ',', 10, 2, &bytes);
   if (!valid) return InvalidInput(TypeName(type), text);
   return Datum::String(bytes);
 }

@@ -80,6 +80,12 @@ ROW_CHANGES = {
     "insert select": family(
         "INSERT INTO @t (id, a) SELECT id + 4, a FROM t WHERE id BETWEEN 1 AND @k ORDER BY 1"
     ),
+    "delete by ctid": family(
+        "DELETE FROM t WHERE id = @k AND ctid {IS NOT NULL|> '(0,0)'} RETURNING id, xmin IS NULL", weight=0.5
+    ),
+    "update by xmin": family(
+        "UPDATE t SET a = a + 1 WHERE id = @k AND NOT xmin = '1'", weight=0.5
+    ),
     "delete": family(f"DELETE FROM @t WHERE {ROWS}{RETURNING}", weight=3),
     "on conflict": family(
         "INSERT INTO @table AS o (id, a) VALUES ({@k|@new}, @v) ON CONFLICT "
@@ -120,6 +126,7 @@ READS_AND_LOCKS = {
         "SELECT {*|*|id, a} FROM @t{| WHERE id = @k| WHERE a = @v| WHERE b > @v} ORDER BY id",
         weight=4,
     ),
+    "sample": family("SELECT count(DISTINCT (tableoid, ctid)) FROM t TABLESAMPLE BERNOULLI (100)", weight=0.5),
     "aggregate": family("SELECT count(*), sum(a), max(b) FROM @t"),
     "whole row": family("SELECT {to_json(r)|r::text|(r).*} FROM @t r WHERE id = @k"),
     "join": family("SELECT * FROM t {|LEFT }JOIN c ON c.a = t.id", needs="child"),
@@ -285,6 +292,7 @@ TABLE_CHANGES = {
         needs="index",
         place=Place.ALONE,
     ),
+    "column option": family("ALTER TABLE @table ALTER a {SET (n_distinct = 2)|RESET (n_distinct)}", weight=0.5),
     "comment": family("COMMENT ON TABLE @table IS '@v'"),
     "analyze": family("ANALYZE @table"),
 }

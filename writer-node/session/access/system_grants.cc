@@ -6,6 +6,7 @@
 #include "common/sql/sqlstate.h"
 #include "common/wire/level.h"
 #include "writer-node/binder/routines.h"
+#include "writer-node/catalog/format_level.h"
 #include "writer-node/catalog/system_objects.h"
 #include "writer-node/catalog/virtual_tables.h"
 
@@ -15,7 +16,6 @@ namespace {
 // Stores what `edit` makes of the current database's descriptor.
 template <typename Edit>
 sql::SqlStatus EditSystemAcls(CatalogChange& change, const Edit& edit) {
-  constexpr std::chrono::seconds kLevelTimeout(10);
   catalog::DatabaseDescriptor database = change.snapshot()->database();
   SQL_RETURN_IF_ERROR(edit(&database));
   if (database == change.snapshot()->database()) {
@@ -23,14 +23,7 @@ sql::SqlStatus EditSystemAcls(CatalogChange& change, const Edit& edit) {
     return change.access().superuser() ? change.Lock({std::move(database)}) : sql::SqlStatus();
   }
   storage_client::Storage& storage = *change.context().services().txns->storage();
-  SQL_ASSIGN_OR_RETURN_BASE(const uint32_t level, storage.LevelInForce(kLevelTimeout));
-  if (level < wire::kLevel3) {
-    return sql::SqlStatus(sql::sqlstate::kObjectNotInPrerequisiteState,
-                          "cannot change privileges on system objects until the upgrade is final")
-        .WithDetail("They need format level 3, and the cluster is at level " +
-                    std::to_string(level) + ".")
-        .WithHint("Wait for the end of spec.upgrade.soakSeconds, or run borealis-ctl raise-level.");
-  }
+  SQL_RETURN_IF_ERROR(catalog::RequireLevel3(storage, "change privileges on system objects"));
   return change.Stored(change.ddl().Put(&database));
 }
 

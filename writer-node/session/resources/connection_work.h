@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "common/base/io_counts.h"
 #include "common/base/work_context.h"
 #include "writer-node/parser/parser.h"
 #include "writer-node/session/client_identity.h"
@@ -18,7 +19,7 @@ namespace borealis::session {
 class SideCall;
 
 // Owned by the session, and used by its fiber. It borrows all that it is given.
-class ConnectionWork final : public WorkOwner {
+class ConnectionWork final : public CountingOwner {
  public:
   ConnectionWork(SharedResources* shared, spill::Workspace* workspace, const Settings* settings,
                  const RunningStatement* statement);
