@@ -51,7 +51,7 @@ sql::SqlResult<std::string> PrintViewTree(const catalog::SnapshotPtr& catalog,
                                           const catalog::TableDescriptor& view) {
   BindOptions options;
   options.catalog = catalog;
-  return Guard<std::string>(options, [&] {
+  sql::SqlResult<std::string> printed = Guard<std::string>(options, [&] {
     Binder binder(options);
     binder.defining_view_ = true;
     // The columns of a system view come from no table.
@@ -69,6 +69,11 @@ sql::SqlResult<std::string> PrintViewTree(const catalog::SnapshotPtr& catalog,
     }
     return tree + ") :override 0})";
   });
+  if (printed.ok() || catalog->present() == nullptr) return printed;
+  // The past has today's views, which may name what did not exist then.
+  return sql::SqlStatus(sql::sqlstate::kObjectNotInPrerequisiteState,
+                        "the query of view \"" + view.name + "\" cannot be read in the past")
+      .WithDetail(printed.status().message());
 }
 
 sql::SqlResult<std::string> PrintPolicyCondition(sql::SessionContext* session,
